@@ -408,19 +408,20 @@ def environment(server, level="rc"):
         PGOPTIONS=f"-c default_transaction_isolation={LEVELS[level].replace(' ', chr(92) + ' ')}", **server.environment)
 
 
-def psql(server, *statements):
+def psql(server, *statements, **extra):
     command = ["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1"]
     for statement in statements:
         command += ["-c", statement]
-    return machine.output(command, env=environment(server))
+    return machine.output(command, env=environment(server), **extra)
 
 
 def prepared(server, what, make):
-    """Makes a server's tables for one purpose when they are first needed."""
+    """Makes a server's tables for one purpose when they are first needed; returns whether that was now."""
     done = getattr(server, "prepared", set())
     if what not in done:
         make(server)
         server.prepared = done | {what}
+    return what not in done
 
 
 def make_pgbench(world):
@@ -434,7 +435,8 @@ def pgbench(
         world, server, script, clients, level="rc", what="pgbench", make=None, transactions=None, mode="prepared", longer=1):
     """Runs pgbench against a server (or the one of a system), and returns figures with percentiles from its log."""
     server = world.server(server) if isinstance(server, str) else server
-    prepared(server, what, make or make_pgbench(world))
+    if prepared(server, what, make or make_pgbench(world)):
+        world.settle()
     prefix = os.path.join(world.work, "pgbench_log")
     for old in glob.glob(prefix + ".*"):
         os.remove(old)

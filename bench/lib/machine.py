@@ -201,6 +201,18 @@ class World:
             server.stop()
         self.servers = {}
 
+    def settle(self):
+        """Waits until no server that runs works any more, ten seconds at most: what one merges or vacuums after its turn would
+        take a processor from the next."""
+        def used():
+            return sum(server.processor_seconds() for server in self.servers.values())
+
+        for _ in range(0 if self.options.small or not self.servers else 50):
+            before = used()
+            time.sleep(0.2)
+            if used() - before < 0.025:
+                return
+
     def spawn(self, command, name, **extra):
         log = open(os.path.join(self.work, name + ".log"), "wb")
         return subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL, **extra)
@@ -223,12 +235,12 @@ class World:
         """SynodDB as etcd's clients see it: the port is that of its HTTP."""
         return self.start_synod("synod-etcd", ["--http", "127.0.0.1:0", "--etcd"])
 
-    def start_synod(self, name="synod", http=("--http", "off")):
+    def start_synod(self, name="synod", more=("--http", "off")):
         directory = self.directory(name)
         url_file = os.path.join(directory, "url")
         process = self.spawn(
             [self.synod, "serve", "--data", os.path.join(directory, "db"), "--listen", "127.0.0.1:0",
-             "--listening-url-file", url_file, *http], name + "-serve")
+             "--listening-url-file", url_file, *more], name + "-serve")
         self.wait_for(name + "-serve", process, lambda: os.path.exists(url_file) and os.path.getsize(url_file) > 0)
         with open(url_file) as file:
             # The last line is that of the HTTP port, where there is one.
@@ -321,7 +333,7 @@ def describe(world):
 
     root = os.path.dirname(world.here)
     return {
-        "processor": field("/proc/cpuinfo", "model name"), "processors": os.cpu_count(),
+        "processor": field("/proc/cpuinfo", "model name"), "processors": len(os.sched_getaffinity(0)),
         "memory": field("/proc/meminfo", "MemTotal"), "kernel": os.uname().release,
         "file_system": first(["stat", "-f", "-c", "%T", world.work]),
         "load_before": os.getloadavg()[0],

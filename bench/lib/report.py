@@ -13,7 +13,8 @@ FIGURES = [
     ("per_second", "per second"), ("ms", "ms"), ("p50", "p50 µs"), ("p95", "p95 µs"), ("p99", "p99 µs"), ("p999", "p99.9 µs"),
     ("max", "longest µs"), ("ms_low", "quickest ms"), ("ms_high", "slowest ms"), ("cpu_us", "CPU µs each"), ("bytes", "bytes written each"),
     ("amplification", "written ÷ given"), ("wire_bytes", "bytes sent to peers each"), ("compression", "raw ÷ sent records"),
-    ("rest_mb", "MB at rest"), ("load_mb", "MB under load"), ("after_mb", "MB after"), ("memory_mb", "most MB in memory"), ("disk_mb", "MB on disk"), ("retries", "retries each"), ("open_ms", "open ms")]
+    ("rest_mb", "MB at rest"), ("load_mb", "MB under load"), ("after_mb", "MB after"), ("memory_mb", "most MB in memory"), ("disk_mb", "MB on disk"), ("retries", "retries each"), ("open_ms", "open ms"),
+    ("kept", "÷ without them"), ("session_kb", "kB a session"), ("commit_ms", "COMMIT ms")]
 
 
 def summary(samples):
@@ -83,7 +84,7 @@ def markdown(place, stamp, world, about, floors, results):
         after = floors["after"]["overwrite_fdatasync"]["latency_us"]
         text.append(f"| the first again, at the end | {number(after['p50'])} | {number(after['p99'])} | {number(after['p999'])} | |")
     if not options.small:
-        text += targets.section(floors, results, number)
+        text += targets.section(floors, results, number) + targets.behind(results)
     for table in dict.fromkeys(result["table"] for result in results):
         rows = [result for result in results if result["table"] == table]
         text += ["", f"## {table}", ""]

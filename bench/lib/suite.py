@@ -9,6 +9,7 @@ import coordination
 import costs
 import machine
 import replicated
+import size
 
 
 def choose(options):
@@ -17,7 +18,8 @@ def choose(options):
     chosen = []
     everything = (
         cases.embedded(options) + cases.growth(options) + cases.served(options) + cases.isolation(options)
-        + changes.changes(options) + coordination.coordination(options) + costs.costs(options) + replicated.replicated(options))
+        + changes.changes(options) + coordination.coordination(options) + costs.costs(options) + size.size(options)
+        + replicated.replicated(options))
     for case in everything:
         wanted = not options.only or any(
             text.lower() in case.name.lower() or text.lower() == case.group for text in options.only)
@@ -49,6 +51,7 @@ def run(world, chosen):
                 if not world.has(system):
                     errors[system] = "not installed"
                     continue
+                world.settle()
                 try:
                     samples[system].append(case.run(world, system))
                 except (RuntimeError, OSError, ValueError, KeyError, subprocess.SubprocessError) as error:

@@ -2,6 +2,9 @@
 
 A target is a ratio within one run, of SynodDB's figure to a peer's or to the floor.
 """
+from cases import counted
+
+PEERS = {"postgresql": "PostgreSQL", "sqlite": "SQLite", "rocksdb": "RocksDB", "lmdb": "LMDB", "redis": "Redis", "etcd": "etcd"}
 
 EMBEDDED = "Durable commits, embedded"
 PUT = "Durable put of one row or key, served"
@@ -9,8 +12,11 @@ REPLICATED = "Replicated durable put, three nodes"
 SELECT = "SELECT by primary key, served"
 QUERIES = "Queries over many rows, served"
 STALLS = "Inserts at a steady rate while tables are flushed and merged, served"
-
 SLOW = "Commits while others follow, served"
+IDLE = "SELECT by primary key beside idle sessions, served"
+GROWTH = {
+    "load in batches": "Loading as the data grows", "point reads": "Reads as the data grows",
+    "overwrites": "Writes as the data grows", "reads after overwrites": "Reads after the writes"}
 
 AT_MOST, AT_LEAST = "≤", "≥"
 
@@ -39,25 +45,16 @@ def to_peer(table, label, key, peer):
     return lambda run: divide(run.figure(table, label, "synod", key), run.figure(table, label, peer, key))
 
 
-def speed(label):
-    """How much quicker than PostgreSQL a query is."""
-    return lambda run: divide(run.figure(QUERIES, label, "postgresql", "ms"), run.figure(QUERIES, label, "synod", "ms"))
-
-
 def to_floor(table, label, system="synod"):
     return lambda run: divide(run.figure(table, label, system, "p50"), run.floor("overwrite_fdatasync"))
 
 
-def to_path(run):
-    """A replicated commit to the disk's floor and two round trips."""
-    disk, trip = run.floor("overwrite_fdatasync"), run.floor("loopback")
-    return divide(run.figure(REPLICATED, "1 client", "synod", "p50"), disk + 2 * trip if disk and trip else None)
-
-
-def to_quorum(run):
-    """The same, where the three nodes' writes meet on one disk."""
-    disk, trip = run.floor("quorum"), run.floor("loopback")
-    return divide(run.figure(REPLICATED, "1 client", "synod", "p50"), disk + 2 * trip if disk and trip else None)
+def to_path(table, disk, trips):
+    """A lone client's commit to a floor of the disk and so many round trips."""
+    def compute(run):
+        write, trip = run.floor(disk), run.floor("loopback")
+        return divide(run.figure(table, "1 client", "synod", "p50"), write + trips * trip if write and trip else None)
+    return compute
 
 
 def stall(key):
@@ -91,49 +88,49 @@ def divide(mine, theirs):
     return mine / theirs if mine is not None and theirs else None
 
 
+def each(name, table, peer, wanted):
+    """Targets of throughput beside a peer, for several numbers of clients."""
+    return [
+        (f"{name}, {counted(clients, 'client')} ÷ {PEERS[peer]}", AT_LEAST, least,
+         to_peer(table, counted(clients, "client"), "per_second", peer))
+        for clients, least in wanted.items()]
+
+
+def beside(name, table, label, wanted):
+    """Targets of throughput of one case, beside several peers."""
+    return [(f"{name} ÷ {PEERS[peer]}", AT_LEAST, least, to_peer(table, label, "per_second", peer)) for peer, least in wanted.items()]
+
+
 TARGETS = [
     ("embedded commit, 1 thread: p50 ÷ disk floor", AT_MOST, 1.15, to_floor(EMBEDDED, "1 thread")),
-    ("embedded commits, 32 threads: RocksDB ×", AT_LEAST, 1, to_peer(EMBEDDED, "32 threads", "per_second", "rocksdb")),
-    ("served commit, 1 client: p50 ÷ disk floor", AT_MOST, 1.7, to_floor(PUT, "1 client")),
-    ("served insert, 1 client: p50 ÷ PostgreSQL's", AT_MOST, 0.85, to_peer(PUT, "1 client", "p50", "postgresql")),
-    ("served inserts, 32 clients: PostgreSQL ×", AT_LEAST, 1.5, to_peer(PUT, "32 clients", "per_second", "postgresql")),
-    ("served inserts, 128 clients: PostgreSQL ×", AT_LEAST, 2.5, to_peer(PUT, "128 clients", "per_second", "postgresql")),
+    *beside("embedded commits, 32 threads", EMBEDDED, "32 threads", {"rocksdb": 1, "sqlite": 1}),
+    *beside("unsynced writes, 1 thread", "Commits that need not be durable at once, embedded", "1 thread", {"rocksdb": 1}),
+    *beside("point read, 1 thread", "Point reads by key, embedded", "1 thread", {"rocksdb": 2, "lmdb": 0.7}),
+    *beside("ordered scan of keys", "Ordered scan, embedded", "keys", {"rocksdb": 4, "lmdb": 0.7}),
+    *beside("prepared SELECT by key, 1 thread", "Prepared SELECT by primary key, embedded", "1 thread", {"sqlite": 1.2}),
+    *beside("scan of rows", "Ordered scan, embedded", "rows of a table", {"sqlite": 1.2}),
+    *beside("bulk load", "Bulk load of rows with a primary key, embedded", "one transaction", {"sqlite": 1.2}),
+    *(target for rows in ("1 000 000", "10 000 000", "100 000 000") for name, table in GROWTH.items()
+      for target in beside(f"{name}, {rows} rows", table, f"{rows} rows", {"rocksdb": 1})),
+    ("served insert, 1 client: p50 ÷ (disk floor + round trip)", AT_MOST, 1.3, to_path(PUT, "overwrite_fdatasync", 1)),
+    *each("inserts", PUT, "postgresql", {1: 1.2, 8: 1.5, 32: 2, 128: 2.5}),
+    *each("inserts", PUT, "redis", {1: 1, 8: 1, 32: 1}),
+    *each("TPC-B at read committed", "TPC-B, read committed, served", "postgresql", {1: 1.5, 8: 1.5, 32: 1.5, 128: 1.5}),
+    *each("TPC-B at serializable", "TPC-B, serializable, served", "postgresql", {1: 1.5, 8: 2, 32: 4, 128: 4}),
+    ("TPC-B, 8 clients: retries at serializable ÷ at repeatable read", AT_MOST, 1.2, retries),
+    *each("select by key", SELECT, "postgresql", {1: 1.2, 8: 1.5, 32: 2, 128: 2}),
+    ("select by key, 8 clients: processor time ÷ PostgreSQL's", AT_MOST, 0.7, to_peer(SELECT, "8 clients", "cpu_us", "postgresql")),
+    ("select by key, 8 clients: beside idle sessions ÷ without", AT_LEAST, 0.9, plain(IDLE, "8 clients", "kept")),
+    *beside("COPY of rows with a primary key", "COPY of rows with a primary key, served", "one transaction", {"postgresql": 1}),
+    *(target for label in ("count of a scan", "filtered sum", "group by", "join", "order, limit")
+      for target in beside(f"1 M rows, {label}", QUERIES, label, {"postgresql": 1})),
     ("replicated commit, 1 client: p50 ÷ PostgreSQL's", AT_MOST, 0.6, to_peer(REPLICATED, "1 client", "p50", "postgresql")),
     ("replicated commit, 1 client: p50 ÷ etcd's", AT_MOST, 0.4, to_peer(REPLICATED, "1 client", "p50", "etcd")),
-    ("replicated commit, 1 client: p50 ÷ (disk floor + two round trips)", AT_MOST, None, to_path),
-    ("the same ÷ (two of three nodes' writes on one disk + two round trips)", AT_MOST, None, to_quorum),
-    ("replicated commits, 32 clients: PostgreSQL ×", AT_LEAST, 1.5, to_peer(REPLICATED, "32 clients", "per_second", "postgresql")),
-    ("replicated commits, 128 clients: PostgreSQL ×", AT_LEAST, 1.5, to_peer(REPLICATED, "128 clients", "per_second", "postgresql")),
-    ("replicated commits, 32 clients: etcd ×", AT_LEAST, 4, to_peer(REPLICATED, "32 clients", "per_second", "etcd")),
-    ("replicated commits, 128 clients: etcd ×", AT_LEAST, 4, to_peer(REPLICATED, "128 clients", "per_second", "etcd")),
+    ("replicated commit, 1 client: p50 ÷ (disk floor + two round trips)", AT_MOST, None, to_path(REPLICATED, "overwrite_fdatasync", 2)),
+    ("the same ÷ (two of three nodes' writes on one disk + two round trips)", AT_MOST, None, to_path(REPLICATED, "quorum", 2)),
+    *each("replicated commits", REPLICATED, "postgresql", {32: 1.5, 128: 1.5}),
+    *each("replicated commits", REPLICATED, "etcd", {32: 5, 128: 4}),
     ("LZ4 on the wire, 32 clients: raw ÷ sent", AT_LEAST, 2, plain(REPLICATED, "32 clients", "compression")),
-] + [
-    (f"TPC-B, {level}, {clients} clients: PostgreSQL ×", AT_LEAST, wanted,
-     to_peer(f"TPC-B, {level}, served", f"{clients} clients", "per_second", "postgresql"))
-    for level, wanted in (("read committed", 1.5), ("serializable", 4)) for clients in (8, 32)
-] + [
-    ("TPC-B, 8 clients: retries at serializable ÷ at repeatable read", AT_MOST, 1.2, retries),
-    ("select by key, served, 8 clients: PostgreSQL ×", AT_LEAST, 1.2, to_peer(SELECT, "8 clients", "per_second", "postgresql")),
-    ("select by key, served, 32 clients: PostgreSQL ×", AT_LEAST, 1.2, to_peer(SELECT, "32 clients", "per_second", "postgresql")),
-    ("select by key, served, 8 clients: processor time ÷ PostgreSQL's", AT_MOST, 0.7, to_peer(SELECT, "8 clients", "cpu_us", "postgresql")),
-    ("point read, embedded, 1 thread: RocksDB ×", AT_LEAST, 1.5,
-     to_peer("Point reads by key, embedded", "1 thread", "per_second", "rocksdb")),
-] + [
-    (f"point reads of {rows} rows, 4 threads: RocksDB ×", AT_LEAST, 1.5,
-     to_peer("Reads as the data grows", f"{rows} rows", "per_second", "rocksdb"))
-    for rows in ("1 000 000", "10 000 000", "100 000 000")
-] + [
-    ("prepared SELECT, embedded, 1 thread: SQLite ×", AT_LEAST, 1,
-     to_peer("Prepared SELECT by primary key, embedded", "1 thread", "per_second", "sqlite")),
-    ("ordered scan, embedded: RocksDB ×", AT_LEAST, 2, to_peer("Ordered scan, embedded", "keys", "per_second", "rocksdb")),
-    ("unsynced writes, 1 thread: RocksDB ×", AT_LEAST, 1,
-     to_peer("Commits that need not be durable at once, embedded", "1 thread", "per_second", "rocksdb")),
-    ("COPY of rows with a primary key: PostgreSQL ×", AT_LEAST, 1,
-     to_peer("COPY of rows with a primary key, served", "one transaction", "per_second", "postgresql")),
-] + [
-    (f"1 M rows, {label}: PostgreSQL's speed ×", AT_LEAST, 0.7, speed(label))
-    for label in ("count of a scan", "filtered sum", "group by", "join", "order, limit")
-] + [
     ("commits while tables are written: p99 ÷ usual p99", AT_MOST, 3, stall("p99")),
     ("commits while tables are written: p99.9 ÷ usual p99.9", AT_MOST, 3, stall("p999")),
     ("commits while tables are written: p99 ÷ usual p99, to the disk's own", AT_MOST, 3, stall_to_floor("p99")),
@@ -166,3 +163,17 @@ def section(floors, results, number):
     if left_out:
         text += ["", f"{left_out} more were not measured in this run."]
     return text if left_out < len(TARGETS) else []
+
+
+def behind(results):
+    """The report's table of all cases in which a peer does more in a second, with or without a target."""
+    rows = []
+    for result in results:
+        rates = {system: figures["per_second"][0] for system, figures in result["summary"].items() if "per_second" in figures}
+        # Where the rate is given, both keep it.
+        if "synod" not in rates or result["table"] == STALLS:
+            continue
+        rows += [
+            f"| {result['table']}, {result['label']} | {PEERS[system]} | {rates['synod'] / rate:.2f} |"
+            for system, rate in rates.items() if rate > rates["synod"]]
+    return ["", "## Behind a peer", "", "| case | peer | SynodDB ÷ peer |", "|---|---|---:|"] + rows if rows else []

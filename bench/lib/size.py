@@ -1,0 +1,111 @@
+"""What very many sessions and very large transactions cost a server."""
+import os
+import re
+import resource
+import socket
+import struct
+import subprocess
+import time
+
+import cases
+import targets
+
+MEMORY_MEBIBYTES = 500
+
+# In this order, on one table.
+STATEMENTS = {
+    "COPY": "\\copy big from pstdin csv",
+    "CREATE INDEX": "CREATE INDEX ON big (kind)",
+    "UPDATE": "UPDATE big SET amount = amount + 1",
+    "INSERT … SELECT": "INSERT INTO other SELECT * FROM big",
+}
+
+
+def size(options):
+    sessions = 50 if options.small else 10_000
+    found = [cases.Case(
+        "size", targets.IDLE, "8 clients", 1, ["synod"], lambda world, system: beside_idle(world, sessions),
+        f"pgbench -S -M prepared without and beside {sessions} sessions, each of which has run one statement")]
+    rows = 50_000_000 if options.large and not options.small else options.rows
+    for position, name in enumerate(STATEMENTS):
+        found.append(cases.Case(
+            "size", f"One transaction of {rows:_} rows, served".replace("_", " "), name, position,
+            ["synod"], lambda world, system, name=name: large(world, rows)[name],
+            f"synod serve --memory {MEMORY_MEBIBYTES}, once; memory is the most that was resident from BEGIN to the end of COMMIT"))
+    return found
+
+
+def open_session(port):
+    """A session that has run a statement."""
+    line = socket.create_connection(("127.0.0.1", port))
+    startup = struct.pack("!I", 3 << 16) + b"user\0synod\0database\0synod\0\0"
+    query = b"SELECT 1\0"
+    for message in (struct.pack("!I", len(startup) + 4) + startup, b"Q" + struct.pack("!I", len(query) + 4) + query):
+        line.sendall(message)
+        answer = b""
+        while not answer.endswith(b"Z\0\0\0\5I"):
+            more = line.recv(4096)
+            if not more:
+                raise RuntimeError(f"a session was refused: {answer[-200:]!r}")
+            answer += more
+    return line
+
+
+def beside_idle(world, sessions):
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    server = world.servers["idle"] = world.start_synod("synod-idle", ["--http", "off", "--max-connections", str(sessions + 100)])
+    lines = []
+    try:
+        # Once for the caches.
+        cases.pgbench(world, server, ["-S"], 8)
+        alone = cases.pgbench(world, server, ["-S"], 8)
+        before = server.memory_bytes()
+        lines.extend(open_session(server.port) for _ in range(sessions))
+        grown = server.memory_bytes() - before
+        figures = cases.pgbench(world, server, ["-S"], 8)
+        return {**figures, "kept": figures["per_second"] / alone["per_second"], "session_kb": grown / sessions / 1000}
+    finally:
+        for line in lines:
+            line.close()
+        world.servers.pop("idle").stop()
+
+
+LARGE = {}
+
+
+def large(world, rows):
+    """The figures of all statements, which run once."""
+    if not LARGE:
+        server = world.start_synod("synod-large", ["--http", "off", "--memory", str(MEMORY_MEBIBYTES)])
+        try:
+            cases.psql(server, *(f"CREATE TABLE {name} (id bigint PRIMARY KEY, kind int, amount bigint)" for name in ("big", "other")))
+            figures = {name: transaction(server, statement, rows) for name, statement in STATEMENTS.items()}
+            found = cases.psql(server, "\\pset tuples_only", "SELECT count(*) FROM other WHERE amount = id + 1")
+            if int(found) != rows:
+                raise RuntimeError(f"{int(found)} of {rows} rows are what they should be")
+            LARGE.update(figures)
+        finally:
+            server.stop()
+            world.directory("synod-large")
+    return LARGE
+
+
+def transaction(server, statement, rows):
+    process = f"/proc/{server.process.pid}"
+    # The system forgets the most that the process has had.
+    with open(os.path.join(process, "clear_refs"), "w") as file:
+        file.write("5")
+    lines = rows if "pstdin" in statement else 0
+    data = subprocess.Popen(
+        ["awk", f'BEGIN {{ for (i = 0; i < {lines}; i++) printf "%d,%d,%d\\n", i, i * 7919 % 100003, i }}'], stdout=subprocess.PIPE)
+    start = time.monotonic()
+    try:
+        told = cases.psql(server, "BEGIN", statement, "\\timing on", "COMMIT", stdin=data.stdout)
+    finally:
+        data.stdout.close()
+        data.wait()
+    took = time.monotonic() - start
+    with open(os.path.join(process, "status")) as file:
+        most = int(re.search(r"^VmHWM:\s+(\d+) kB", file.read(), re.M).group(1))
+    return {"per_second": rows / took, "memory_mb": most / 1024, "commit_ms": float(re.search(r"Time: ([\d.]+) ms", told).group(1))}
