@@ -6,14 +6,23 @@
 
 import PackageDescription
 
+/// Whether this is the build of `tools/test`; a program that is built to be used is not.
+let isForTests = Context.environment["SYNOD_MUTANTS"]?.isEmpty == false
+
+/// Swift's run-time checks for overlapping accesses look for errors of ours, which debug builds and the tests are there to find.
+/// They would be an eighth of a statement's instructions, and keep the optimizer from holding properties in registers.
+let accessChecks: [SwiftSetting] =
+  isForTests ? [] : [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+
 /// Every module of ours: warnings are errors, and each unsafe place says so.
-let strict: [SwiftSetting] = [
-  .strictMemorySafety(),
-  .treatAllWarnings(as: .error),
-  .enableUpcomingFeature("ExistentialAny"),
-  .enableUpcomingFeature("InternalImportsByDefault"),
-  .enableUpcomingFeature("MemberImportVisibility"),
-]
+let strict: [SwiftSetting] =
+  accessChecks + [
+    .strictMemorySafety(),
+    .treatAllWarnings(as: .error),
+    .enableUpcomingFeature("ExistentialAny"),
+    .enableUpcomingFeature("InternalImportsByDefault"),
+    .enableUpcomingFeature("MemberImportVisibility"),
+  ]
 
 /// Tests take unsafe pointers where the module under test does; they need not mark each place.
 /// What is deprecated is tested all the same.
@@ -23,8 +32,8 @@ let tests: [SwiftSetting] = [
   .enableUpcomingFeature("ExistentialAny"),
 ]
 
-/// Programs link in half the time with the toolchain's own linker. On no target that a library product contains: packages that
-/// depend on those may not have unsafe flags.
+/// Programs link in half the time with the toolchain's own linker. On no target that the library contains: how a program that
+/// embeds it is linked is that program's choice.
 let quickLink: LinkerSetting = .unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux]))
 
 let package = Package(
@@ -214,9 +223,8 @@ let package = Package(
   swiftLanguageModes: [.v6]
 )
 
-// Known mistakes, for tests to switch on (docs/testing.md). `tools/test` asks for them; a program that is built to be used has
-// none.
-if let wish = Context.environment["SYNOD_MUTANTS"], !wish.isEmpty {
+// Known mistakes, for tests to switch on (docs/testing.md).
+if isForTests {
   for target in package.targets where target.swiftSettings != nil {
     target.swiftSettings?.append(.define("MUTANTS"))
   }

@@ -33,7 +33,7 @@ struct SynodCommand: ParsableCommand {
 
   /// `synod serve` also takes what a file of configuration and the environment say.
   static func main() {
-    // Here there are no threads yet. In debug builds, where the tests run, the checks stay.
+    // For the libraries: our own modules are built without them (Package.swift). Here there are no threads yet.
     #if !DEBUG
       endExclusivityChecks()
     #endif
