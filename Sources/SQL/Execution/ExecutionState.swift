@@ -335,8 +335,8 @@ class RowSource {
   /// A row was looked at: throws, once in some rows, where the statement is to end. Called by whatever goes over rows that
   /// are there already, and by whatever may take many rows of its inputs for one of its own.
   @inline(__always)
-  final func tick() throws(SQLError) {
-    unsafe rowsToLook &-= 1
+  final func tick(_ rows: Int32 = 1) throws(SQLError) {
+    unsafe rowsToLook &-= rows
     if unsafe rowsToLook < 0 { try look() }
   }
 

@@ -69,12 +69,12 @@ class TableSource: EvaluatingSource {
       hint: "BEGIN AS OF … reads definitions as they were, too.")
   }
 
-  /// Decodes the row and tests the filter.
+  /// Decodes the row and tests the filter, unless it `isCertain` to hold.
   @inline(__always)
-  final func accept(_ row: Bytes) throws(SQLError) -> Bool {
+  final func accept(_ row: Bytes, isCertain: Bool = false) throws(SQLError) -> Bool {
     if let filter {
       unsafe try filterDecoder.decode(row, into: frame.base + base)
-      guard unsafe try filter.holds(frame, &context) else { return false }
+      if !isCertain, unsafe try !filter.holds(frame, &context) { return false }
     }
     unsafe try otherDecoder.decode(row, into: frame.base + base)
     return true
@@ -177,6 +177,18 @@ final class TableScanSource: TableSource {
   @exclusivity(unchecked) private var isRemembering = false
   /// What is kept for the planner, of a scan of the whole table.
   private var sample: RowSample?
+  @safe @exclusivity(unchecked) private var sieve: RowSieve
+  private let isSifted: Bool
+  /// How many rows of the batch the sieve has let through, and how many of those were looked at.
+  @safe @exclusivity(unchecked) private var passedCount = 0
+  @safe @exclusivity(unchecked) private var passedPosition = 0
+
+  override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
+    let sieve = RowSieve(plan.filter, plan.scan.table.layout, base: plan.scan.base)
+    isSifted = !sieve.isEmpty
+    self.sieve = sieve
+    try super.init(state, plan, transaction: transaction)
+  }
 
   override func open() throws(SQLError) {
     try begin()
@@ -198,11 +210,18 @@ final class TableScanSource: TableSource {
   override func next() throws(SQLError) -> Bool {
     while true {
       while unsafe position < rowCount {
-        let place = unsafe position
-        unsafe position &+= 1
+        var place = unsafe position
+        var isCertain = false
+        if isSifted {
+          guard passedPosition < passedCount else { break }
+          let passed = sieve[passedPosition]
+          passedPosition &+= 1
+          (place, isCertain) = (Int(passed.place), passed.isCertain)
+        }
+        unsafe position = place &+ 1
         arena.reset()
         try tick()
-        guard try accept(unsafe Bytes(rows.value(place))) else { continue }
+        guard try accept(unsafe Bytes(rows.value(place)), isCertain: isCertain) else { continue }
         // There are rows of a batch only while there is the cursor that gave them.
         if unsafe isRemembering { unsafe cursor.current.unsafelyUnwrapped.taken = unsafe position }
         if keySlot >= 0 { frame[keySlot] = Value(unsafe Bytes(rows.key(place))) }
@@ -232,13 +251,18 @@ final class TableScanSource: TableSource {
       }
       try state.stop.check()
       // The rows of the last batch that were passed over count as read.
-      cursor.taken = unsafe position
+      cursor.taken = unsafe rowCount
       let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: rows, withKeys: keySlot >= 0)
       }
       unsafe position = 0
       unsafe rowCount = count
       seen &+= count
       if sample != nil { for row in 0..<count { sample!.offer(unsafe Bytes(rows.value(row))) } }
+      if isSifted {
+        passedPosition = 0
+        passedCount = unsafe sieve.sift(rows.allValues, context)
+        try tick(Int32(count - passedCount))
+      }
       if count > 0 { return true }
       self.cursor.rest(isLast: !plan.path.hasBounds)
       try tellStatistics()
