@@ -59,12 +59,45 @@ package enum LargeMemory {
   }
 
   package static func release(_ memory: UnsafeMutableRawPointer, _ count: Int) { unsafe munmap(memory, count) }
+
+  // MARK: Used again
+
+  /// Memory is borrowed in such steps, so that what one leaves fits the next.
+  private static let stepSizeBytes = 256 << 10
+  private static let largestSpareSizeBytes = 2 << 20
+  private static let mostSpares = 4
+  /// Oldest first.
+  private static let spares = Mutex<[(address: UInt, sizeBytes: Int)]>([])
+
+  /// Like `map`, for at least `count` bytes with anything in them; given back by `giveBack`. A load makes one transaction after
+  /// the other, and to write into memory that the system has to find first takes thrice as long: so a few pieces of a MiB or
+  /// two are kept for the next.
+  package static func borrow(_ count: Int) -> UnsafeMutableRawBufferPointer {
+    let size = (count + stepSizeBytes - 1) / stepSizeBytes * stepSizeBytes
+    let found = spares.withLock { spares in
+      spares.lastIndex { $0.sizeBytes == size }.map { spares.remove(at: $0).address } ?? 0
+    }
+    let start = unsafe UnsafeMutableRawPointer(bitPattern: found) ?? map(size, MAP_PRIVATE | MAP_ANONYMOUS)
+    synod_heap_count(Int64(size))
+    return unsafe UnsafeMutableRawBufferPointer(start: start, count: size)
+  }
+
+  package static func giveBack(_ memory: UnsafeMutableRawBufferPointer) {
+    synod_heap_count(-Int64(memory.count))
+    var old = (address: UInt(bitPattern: memory.baseAddress), sizeBytes: memory.count)
+    if old.sizeBytes <= largestSpareSizeBytes {
+      old = spares.withLock { spares in
+        spares.append(old)
+        return spares.count > mostSpares ? spares.removeFirst() : (0, 0)
+      }
+    }
+    if let start = unsafe UnsafeMutableRawPointer(bitPattern: old.address) { unsafe release(start, old.sizeBytes) }
+  }
 }
 
 /// A transaction's batch of several MiB in memory of its own, which is passed on where a small one is copied: for a bulk
 /// load a copy is a hundred MiB and as many milliseconds. Before it there is room for its length, so that it can become a
-/// group's payload as it is. Given back to the system with the object, but for the last one of a MiB or two: a load makes one
-/// after the other, and to write into memory that the system has to find first takes thrice as long.
+/// group's payload as it is.
 ///
 /// `@unchecked Sendable`: whoever makes it fills it before it shares it; then it is only read.
 @safe
@@ -72,11 +105,6 @@ package final class LargeBatch: @unchecked Sendable {
   /// Smaller batches are copied.
   package static let smallestSizeBytes = 4 << 20
   private static let prefixSizeBytes = 4
-  /// Memory is taken in such steps, so that what one batch leaves fits the next.
-  private static let stepSizeBytes = 256 << 10
-  private static let largestSpareSizeBytes = 2 << 20
-  /// The address and size of what the last batch left; 0: nothing.
-  private static let spare = Mutex<(address: UInt, sizeBytes: Int)>((0, 0))
 
   private let memory: UnsafeMutableRawBufferPointer
   private var count = 0
@@ -84,25 +112,10 @@ package final class LargeBatch: @unchecked Sendable {
   /// Room for a batch of `capacityBytes`.
   package init(capacityBytes: Int) {
     precondition(capacityBytes > 0 && capacityBytes <= Int(UInt32.max))
-    let step = Self.stepSizeBytes
-    let size = (capacityBytes + Self.prefixSizeBytes + step - 1) / step * step
-    let found = Self.spare.withLock { spare -> UInt in
-      guard spare.sizeBytes == size else { return 0 }
-      defer { spare = (0, 0) }
-      return spare.address
-    }
-    let start = unsafe UnsafeMutableRawPointer(bitPattern: found) ?? LargeMemory.map(size)
-    unsafe memory = UnsafeMutableRawBufferPointer(start: start, count: size)
+    unsafe memory = LargeMemory.borrow(capacityBytes + Self.prefixSizeBytes)
   }
 
-  deinit {
-    guard let start = unsafe memory.baseAddress else { return }
-    var old = (address: UInt(bitPattern: start), sizeBytes: unsafe memory.count)
-    if old.sizeBytes <= Self.largestSpareSizeBytes { Self.spare.withLock { swap(&$0, &old) } }
-    if let start = unsafe UnsafeMutableRawPointer(bitPattern: old.address) {
-      unsafe LargeMemory.unmap(start, old.sizeBytes)
-    }
-  }
+  deinit { unsafe LargeMemory.giveBack(memory) }
 
   /// Has `body` write the batch, and notes its length, which `body` returns.
   package func fill(_ body: (UnsafeMutableRawBufferPointer) -> Int) {

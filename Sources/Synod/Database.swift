@@ -12,6 +12,16 @@ internal import Transactions
 /// The first byte of the user's own keys; SQL's keys begin with others.
 let userKeySpace: UInt8 = 1
 
+/// Calls `body` with a user's key as it is stored.
+@inline(__always)
+func withUserKey<R, E: Error>(_ key: [UInt8], _ body: (UnsafeRawBufferPointer) throws(E) -> R) throws(E) -> R {
+  unsafe try withUnsafeTemporaryAllocation(byteCount: key.count + 1, alignment: 8) { (whole) throws(E) in
+    unsafe whole[0] = userKeySpace
+    unsafe key.withUnsafeBytes { unsafe UnsafeMutableRawBufferPointer(rebasing: whole[1...]).copyMemory(from: $0) }
+    return unsafe try body(UnsafeRawBufferPointer(whole))
+  }
+}
+
 /// A durable, transactional database in a directory, for code that may block its thread. In tasks use `AsyncDatabase`, which
 /// is the same open database and suspends instead.
 ///
@@ -303,16 +313,21 @@ public final class Database: Sendable {
   /// Calls `body` with the newest committed value of `key`, which is lent where it lies: like `get`, without a copy.
   ///
   /// - Returns: what `body` returns; nil, without a call, where there is no such key.
+  @inlinable
   public func withValue<R>(of key: [UInt8], _ body: (RawSpan) throws -> R) throws -> R? {
-    let found: R?? = unsafe try withUnsafeTemporaryAllocation(byteCount: key.count + 1, alignment: 8) { whole in
-      unsafe whole[0] = userKeySpace
-      unsafe UnsafeMutableRawBufferPointer(rebasing: whole[1...]).copyBytes(from: key)
-      return unsafe try core.manager.readAlone(UnsafeRawBufferPointer(whole)) { unsafe try body($0.bytes) }
+    var result: R?
+    try lendValue(of: key) { result = try body($0) }
+    return result
+  }
+
+  /// Without a type parameter, which would be looked up at run time for every read.
+  @usableFromInline
+  func lendValue(of key: [UInt8], _ body: (RawSpan) throws -> Void) throws {
+    let isKnown = unsafe try withUserKey(key) { key in
+      unsafe try core.manager.readAlone(key) { unsafe try body($0.bytes) }
     }
-    if let found { return found }
-    return try transaction(isReadOnly: true) { transaction in
-      try transaction.get(key).map { value in unsafe try value.withUnsafeBytes { unsafe try body($0.bytes) } }
-    }
+    guard !isKnown, let value = try transaction(isReadOnly: true, { try $0.get(key) }) else { return }
+    unsafe try value.withUnsafeBytes { unsafe try body($0.bytes) }
   }
 
   /// Writes `value` under `key`, durably, in a transaction of its own.

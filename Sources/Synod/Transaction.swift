@@ -12,7 +12,6 @@ public final class Transaction {
   private let database: Database
   /// The SQL session that took the transaction over, once a statement was run in it.
   private(set) var session: Session?
-  private var key: [UInt8] = [userKeySpace]
 
   init(_ inner: Transactions.Transaction, _ database: Database) {
     self.inner = inner
@@ -54,26 +53,25 @@ public final class Transaction {
 
   /// The value of `key`, or nil. Sees this transaction's own writes.
   public func get(_ key: [UInt8]) throws(DatabaseError) -> [UInt8]? {
-    setKey(key)
-    return try rethrow { () throws(TransactionError) in try inner.get(self.key) }
+    unsafe try withKey(key) { (key) throws(TransactionError) in unsafe try inner.get(key).map { unsafe Array($0) } }
   }
 
   /// Writes `value` under `key`. Waits while another transaction that wrote it is open; fails with 40001 where that one
   /// committed, the isolation level is repeatable read or serializable, and something that this transaction has read was
   /// changed meanwhile.
   public func put(_ key: [UInt8], _ value: [UInt8]) throws(DatabaseError) {
-    setKey(key)
-    try rethrow { () throws(TransactionError) in
-      try inner.put(self.key, value)
+    unsafe try withKey(key) { (key) throws(TransactionError) in
+      unsafe try value.withUnsafeBufferPointer { (value) throws(TransactionError) in
+        unsafe try inner.put(key, UnsafeRawBufferPointer(value))
+      }
       try inner.makeRoom()
     }
   }
 
   /// Removes `key`; no error where it is not there.
   public func delete(_ key: [UInt8]) throws(DatabaseError) {
-    setKey(key)
-    try rethrow { () throws(TransactionError) in
-      try inner.delete(self.key)
+    unsafe try withKey(key) { (key) throws(TransactionError) in
+      unsafe try inner.delete(key)
       try inner.makeRoom()
     }
   }
@@ -123,9 +121,11 @@ public final class Transaction {
     }
   }
 
-  private func setKey(_ user: [UInt8]) {
-    key.removeLast(key.count - 1)
-    key.append(contentsOf: user)
+  @inline(__always)
+  private func withKey<R>(
+    _ key: [UInt8], _ body: (UnsafeRawBufferPointer) throws(TransactionError) -> R
+  ) throws(DatabaseError) -> R {
+    try rethrow { () throws(TransactionError) in unsafe try withUserKey(key, body) }
   }
 
   private func rethrow<R>(_ body: () throws(TransactionError) -> R) throws(DatabaseError) -> R {

@@ -1,3 +1,4 @@
+internal import CSynod
 internal import Encoding
 internal import Synchronization
 
@@ -47,6 +48,9 @@ struct BlockIndex {
     let bucket = unsafe buckets + Int(truncatingIfNeeded: Self.hash(table, offset) & bucketMask)
     var address = unsafe bucket.pointee.load(ordering: .acquiring)
     while let block = unsafe UnsafeMutablePointer<CachedBlock>(bitPattern: address) {
+      // Mostly it is the one: its arrays and its first key come together with the header.
+      unsafe synod_prefetch(block.bytes)
+      unsafe synod_prefetch(block.bytes + 64)
       if unsafe block.pointee.offset == offset && block.pointee.table == table {
         let uses = unsafe block.pointee.uses.load(ordering: .relaxed)
         if uses < 3 { unsafe block.pointee.uses.store(uses &+ 1, ordering: .relaxed) }

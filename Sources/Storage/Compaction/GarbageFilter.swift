@@ -28,7 +28,7 @@ struct GarbageFilter {
   private let hasDeletions: Bool
   private let options: TableOptions
 
-  private var lastKey: [UInt8] = []
+  private let lastKey = OwnedBytes()
   private var hasKey = false
   private var isDecided = false
 
@@ -43,9 +43,8 @@ struct GarbageFilter {
   }
 
   mutating func keeps(_ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind) -> Bool {
-    let isSame = unsafe hasKey && lastKey.withUnsafeBytes { unsafe compareKeys($0, key) == 0 }
-    if !isSame {
-      unsafe lastKey.replace(with: key, keeping: 0)
+    if unsafe !hasKey || !lastKey.isEqual(key) {
+      unsafe lastKey.assign(key)
       hasKey = true
       isDecided = false
     }

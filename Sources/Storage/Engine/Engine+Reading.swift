@@ -1,4 +1,5 @@
 package import Encoding
+internal import Platform
 
 // Reading: any thread, no lock in the common case.
 
@@ -39,15 +40,17 @@ extension Engine {
       let tree = unsafe pin.trees[index]
       // Sources are in order of versions: nothing in the rest is newer either.
       if unsafe tree.newestVersion <= floor && tree.newestVersion != .zero { return nil }
-      var newest = unsafe tree.get(key, Version(UInt64.max))?.version ?? .zero
+      var newest = unsafe tree.get(key, Version(UInt64.max), after: floor)?.version ?? .zero
       if unsafe tree.hasRangeDeletions {
         newest = unsafe max(
           newest, tree.rangeDeletions?.newestVersion(covering: key, atMost: Version(UInt64.max)) ?? .zero)
       }
       if newest != .zero { return newest > floor ? newest : nil }
     }
-    guard let tables = pin.holder?.state.tables else { return nil }
-    return unsafe try tables.newestVersion(of: key, after: floor, &pin.block)
+    guard let tables = unsafe pin.tables else { return nil }
+    return unsafe try tables.withUncounted { (set) throws(StorageError) in
+      unsafe try set.newestVersion(of: key, after: floor, &pin.block)
+    }
   }
 
   /// A cursor over the keys of `range` that exist in the snapshot `at`; before the first until `next()`. The snapshot must
@@ -153,9 +156,8 @@ extension ReadPin {
     _ key: UnsafeRawBufferPointer, _ snapshot: Version
   ) throws(StorageError) -> TableLookup {
     guard let tables = unsafe tables else { return unsafe .absent }
-    let result = unsafe tables._withUnsafeGuaranteedRef { set in
-      unsafe Result { () throws(StorageError) -> TableLookup in unsafe try set.find(key, at: snapshot, &block) }
+    return unsafe try tables.withUncounted { (set) throws(StorageError) in
+      unsafe try set.find(key, at: snapshot, &block)
     }
-    return unsafe try result.get()
   }
 }

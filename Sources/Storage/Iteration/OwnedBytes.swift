@@ -36,14 +36,34 @@ final class OwnedBytes: @unchecked Sendable {
     unsafe count = size
   }
 
+  /// Makes room for `size` bytes, which begin with `bytes`.
   @inline(never)
   private func grow(_ size: Int, _ bytes: UnsafeRawBufferPointer) {
     let larger = unsafe max(size, capacity * 2)
     let new = UnsafeMutableRawPointer.allocate(byteCount: larger, alignment: 16)
-    unsafe new.copyMemory(from: bytes.baseAddress!, byteCount: size)
+    unsafe new.copyMemory(from: bytes.baseAddress!, byteCount: bytes.count)
     unsafe memory.deallocate()
     unsafe memory = new
     unsafe capacity = larger
+  }
+
+  /// Takes a copy of `more` behind what it holds, of which it is no part.
+  @inline(__always)
+  func append(_ more: UnsafeRawBufferPointer) {
+    guard let source = more.baseAddress else { return }
+    let size = unsafe count + more.count
+    if unsafe size > capacity { unsafe grow(size, bytes) }
+    unsafe memcpy(memory + count, source, more.count)
+    unsafe count = size
+  }
+
+  func removeAll() { unsafe count = 0 }
+
+  /// How many first bytes it has in common with `other`.
+  @inline(__always)
+  func sharedCount(_ other: UnsafeRawBufferPointer) -> Int {
+    guard let start = other.baseAddress else { return 0 }
+    return unsafe commonLength(memory, start, min(count, other.count))
   }
 
   @inline(__always)

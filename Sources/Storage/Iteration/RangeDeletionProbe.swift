@@ -10,6 +10,10 @@ struct RangeDeletionProbe {
   /// The set whose fragment gave the last answer. (Another set may have a fragment of the same deletion further on:
   /// tables cut range deletions at their bounds.)
   private var answering = -1
+  /// The last answer, and the keys that it is right for: none of the fragments begins or ends between them. Nil: no bound.
+  private var answer: Version?
+  private var lower: UnsafeRawBufferPointer?
+  private var upper: UnsafeRawBufferPointer?
 
   init(_ sets: [RangeDeletions], _ snapshot: Version) {
     self.sets = sets
@@ -20,20 +24,46 @@ struct RangeDeletionProbe {
   var isEmpty: Bool { sets.isEmpty }
 
   /// The newest version not newer than the snapshot that deletes `key`, or zero.
+  @inline(__always)
   mutating func newestVersion(covering key: UnsafeRawBufferPointer) -> Version {
+    guard let answer else { return unsafe search(key) }
+    if let upper = unsafe upper, unsafe compareKeys(key, upper) >= 0 { return unsafe search(key) }
+    if let lower = unsafe lower, unsafe compareKeys(key, lower) < 0 { return unsafe search(key) }
+    return answer
+  }
+
+  private mutating func search(_ key: UnsafeRawBufferPointer) -> Version {
     var newest = Version.zero
     answering = -1
+    unsafe (lower, upper) = (nil, nil)
+    defer { answer = newest }
     for index in 0..<sets.count {
       let place = unsafe self.place(index, key)
+      if place > 0 { unsafe narrow(from: sets[index][place - 1].end) }
       guard place < sets[index].count else { continue }
       let fragment = unsafe sets[index][place]
-      guard unsafe compareKeys(fragment.start, key) <= 0 else { continue }
+      guard unsafe compareKeys(fragment.start, key) <= 0 else {
+        unsafe narrow(to: fragment.start)
+        continue
+      }
+      unsafe narrow(from: fragment.start)
+      unsafe narrow(to: fragment.end)
       let version = unsafe fragment.newestVersion(atMost: snapshot)
       guard version > newest else { continue }
       newest = version
       answering = index
     }
     return newest
+  }
+
+  private mutating func narrow(from key: UnsafeRawBufferPointer) {
+    if let lower = unsafe lower, unsafe compareKeys(key, lower) <= 0 { return }
+    unsafe lower = key
+  }
+
+  private mutating func narrow(to key: UnsafeRawBufferPointer) {
+    if let upper = unsafe upper, unsafe compareKeys(key, upper) >= 0 { return }
+    unsafe upper = key
   }
 
   /// The interval around `key` in which `version`, which `newestVersion(covering:)` just returned, deletes.

@@ -43,9 +43,10 @@ package final class Memtable: @unchecked Sendable {
     let (usual, needed) = (Self.capacity(sizeBytes), groupSizeBytes + Self.fixedSizeBytes)
     // The memory of a bulk load fits nobody else.
     arena = needed > usual ? Arena(capacityBytes: needed) : Arena(capacityBytes: usual, reserve: reserve)
-    let header = arena.allocate(64, alignment: 64)
+    let header = arena.allocate(TreeLayout.end - TreeLayout.root, alignment: 64)
     precondition(Int(header) << 3 == TreeLayout.root)
-    unsafe (arena.base + TreeLayout.root).initializeMemory(as: UInt8.self, repeating: 0, count: 64)
+    unsafe (arena.base + TreeLayout.root).initializeMemory(
+      as: UInt8.self, repeating: 0, count: TreeLayout.end - TreeLayout.root)
     unsafe arena.base.atomic64(TreeLayout.oldestVersion).pointee.store(UInt64.max, ordering: .relaxed)
     unsafe tree = MemtableTree(base: arena.base)
     let root = arena.allocate(NodeLayout.leafSizeBytes, alignment: 64)
@@ -129,6 +130,10 @@ package final class Memtable: @unchecked Sendable {
     unsafe MemtableRecord.write(key, version, kind, value, at: arenaAddress(arena.base, offset))
     let target = unsafe SeekTarget(
       UnsafeRawBufferPointer(start: MemtableRecord(arena.base, offset).key.baseAddress, count: key.count), version)
+    let space = unsafe arena.base.atomic64(TreeLayout.space(of: key))
+    if unsafe version.rawValue > space.pointee.load(ordering: .relaxed) {
+      unsafe space.pointee.store(version.rawValue, ordering: .releasing)
+    }
     unsafe insert(target, offset)
     entries.store(entries.load(ordering: .relaxed) &+ 1, ordering: .relaxed)
     note(version)
@@ -144,6 +149,7 @@ package final class Memtable: @unchecked Sendable {
   }
 
   private func insert(_ target: SeekTarget, _ offset: UInt32) {
+    if unsafe isRun && appends(target, offset, to: lastLeaf) { return }
     if !(unsafe isRun && belongs(target, in: lastLeaf)) {
       let found = unsafe self.leaf(for: target)
       unsafe isRun = unsafe found.address == lastLeaf.address
@@ -165,10 +171,19 @@ package final class Memtable: @unchecked Sendable {
       unsafe insertIntoFullLeaf(target, offset)
       return
     }
-    unsafe leaf.lock()
-    unsafe leaf.insertKey(at: index, head, offset, count)
-    unsafe leaf.count = count + 1
-    unsafe leaf.unlock()
+    unsafe leaf.insertKey(at: index, head, offset)
+  }
+
+  /// Puts the entry behind the last of `leaf`, without a search, if that is its place and there is room: keys of a load ascend.
+  @inline(__always)
+  private func appends(_ target: SeekTarget, _ offset: UInt32, to leaf: MemtableNode) -> Bool {
+    let count = unsafe leaf.count
+    guard count > 0, count < NodeLayout.capacity,
+      unsafe MemtableRecord(arena.base, leaf.record(count - 1)).compareWhole(target) < 0,
+      unsafe leaf.highFence == 0 || MemtableRecord(arena.base, leaf.highFence).compareWhole(target) > 0
+    else { return false }
+    unsafe leaf.insertKey(at: count, target.head(leaf.skip), offset)
+    return true
   }
 
   /// Whether `target` lies between the fences of `leaf`.
@@ -185,6 +200,7 @@ package final class Memtable: @unchecked Sendable {
     var node = unsafe tree.node(tree.rootOffset)
     while unsafe node.level > 0 {
       unsafe node = tree.node(node.child(node.keys(before: target, orEqual: true, arena.base)))
+      unsafe node.prefetch()
     }
     return unsafe node
   }
@@ -215,10 +231,7 @@ package final class Memtable: @unchecked Sendable {
     let index = unsafe node.keys(before: target, orEqual: false, arena.base)
     // A split at the right end has put the entry in already.
     if unsafe index < count && node.record(index) == offset { return }
-    unsafe node.lock()
-    unsafe node.insertKey(at: index, target.head(node.skip), offset, count)
-    unsafe node.count = count + 1
-    unsafe node.unlock()
+    unsafe node.insertKey(at: index, target.head(node.skip), offset)
   }
 
   /// Splits `node`, the child of `parent` at `place` (nil for the root), which has room for one more.
@@ -379,7 +392,17 @@ extension MemtableNode {
     unsafe setRecord(index, record)
   }
 
-  /// Likewise for the children of a node with `count` keys.
+  /// The whole change of a leaf that has room.
+  @inline(__always)
+  fileprivate func insertKey(at index: Int, _ head: UInt64, _ record: UInt32) {
+    let count = unsafe self.count
+    unsafe lock()
+    unsafe insertKey(at: index, head, record, count)
+    unsafe self.count = count + 1
+    unsafe unlock()
+  }
+
+  /// Moves the children of a node with `count` keys in the same way.
   fileprivate func insertChild(at index: Int, _ child: UInt32, _ count: Int) {
     var place = count + 1
     while place > index {

@@ -1,3 +1,4 @@
+internal import CSynod
 internal import Encoding
 internal import Glibc
 internal import Synchronization
@@ -153,6 +154,12 @@ struct MemtableNode {
   }
 
   // MARK: Searching
+
+  /// Asks for all lines of heads and records at once: a search would wait for four of them, one after the other.
+  @inline(__always)
+  func prefetch() {
+    for line in stride(from: 64, to: NodeLayout.leafSizeBytes, by: 64) { unsafe synod_prefetch(address + line) }
+  }
 
   /// The number of heads among the first `count` that are smaller than `head`. Without branches that depend on data.
   @inline(__always)

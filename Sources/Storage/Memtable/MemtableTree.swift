@@ -12,6 +12,13 @@ enum TreeLayout {
   static let newestVersion = 80
   /// The address of the current list of range deletions, or 0: 8 bytes.
   static let rangeDeletions = 88
+  /// For keys that begin alike in the last four bits of their first byte, the version of the newest entry, or 0: 8 bytes each.
+  /// Every statement asks whether the catalog has changed, which it has not while rows are written.
+  private static let spaces = 128
+  static let end = spaces + 16 * 8
+
+  @inline(__always)
+  static func space(of key: UnsafeRawBufferPointer) -> Int { spaces + Int((unsafe key.first ?? 0) & 15) * 8 }
 }
 
 /// A view of a memtable's tree for readers; trivial, so that it can be kept in plain memory. Whoever uses it keeps the
@@ -62,6 +69,7 @@ struct MemtableTree {
     while unsafe node.level > 0 {
       let index = unsafe node.keys(before: target, orEqual: !leftmost, base)
       let child = unsafe self.node(node.child(index))
+      unsafe child.prefetch()
       let childVersion = unsafe child.stableVersion()
       guard unsafe node.isUnchanged(version) else { return nil }
       unsafe node = unsafe child
@@ -82,9 +90,12 @@ struct MemtableTree {
     }
   }
 
-  /// The newest entry of `key` that is not newer than `snapshot`.
+  /// The newest entry of `key` that is not newer than `snapshot`. One at or below `floor` may be missed.
   @inline(__always)
-  func get(_ key: UnsafeRawBufferPointer, _ snapshot: Version) -> MemtableRecord? {
+  func get(_ key: UnsafeRawBufferPointer, _ snapshot: Version, after floor: Version = .zero) -> MemtableRecord? {
+    guard unsafe base.atomic64(TreeLayout.space(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue else {
+      return nil
+    }
     let offset = unsafe firstRecord(notBefore: SeekTarget(key, snapshot))
     guard offset != 0 else { return nil }
     let record = unsafe MemtableRecord(base, offset)

@@ -24,7 +24,7 @@ internal import Glibc
 //   unshared bytes                the rest of the key
 //   bytes                         the value
 //
-// Data blocks restart every 16 entries, index blocks at every entry.
+// Data blocks restart every 8 entries, index blocks at every entry.
 //
 // The search: a binary search over the prefixes as integers (one cache line holds eight) settles nearly everything; equal
 // prefixes fall back to whole keys. Within an interval no key is put together: knowing that the entry before is smaller
@@ -230,6 +230,13 @@ package struct BlockView {
     var length = unsafe restartCount &- from
     while length > 0 {
       let half = length >> 1
+      if length > 16 {
+        // Both places of the next step, while this one waits for memory.
+        unsafe synod_prefetch(prefixes + (low &+ half >> 1) &* 8)
+        unsafe synod_prefetch(prefixes + (low &+ half &+ half >> 1) &* 8)
+      } else if length > 4 {
+        unsafe synod_prefetch(prefixes + (restartCount &* 8 &+ (low &+ half) &* 4))
+      }
       let isBefore = unsafe restartPrefix(low &+ half) < target
       low = isBefore ? low &+ half &+ 1 : low
       length = isBefore ? length &- half &- 1 : half
@@ -285,6 +292,16 @@ package struct BlockView {
     return offset
   }
 
+  /// Asks for entries that are about to be read. They name their successors: without help each would be waited for in turn.
+  @inline(__always)
+  func prefetch(from start: Int, to end: Int) {
+    var line = start
+    while unsafe line < min(end, entriesEnd) {
+      unsafe synod_prefetch(base + line)
+      line &+= 64
+    }
+  }
+
   /// The newest entry of `key` at or below `version`.
   @inline(__always)
   package func find(_ key: UnsafeRawBufferPointer, _ version: UInt64) -> BlockLookup {
@@ -293,13 +310,7 @@ package struct BlockView {
     var offset = before == 0 ? 0 : unsafe restartOffset(before &- 1)
     // Where the next restart begins, whose entry is at or after the target and holds its whole key.
     var limit = unsafe before == 0 ? 0 : before < restartCount ? restartOffset(before) : Int.max
-    // Entries name their successors: without help each would be waited for in turn.
-    var line = offset
-    let last = unsafe min(limit, entriesEnd, offset &+ 2048)
-    while line < last {
-      unsafe synod_prefetch(base + line)
-      line &+= 64
-    }
+    unsafe prefetch(from: offset, to: min(limit, offset &+ 2048))
     var matched = 0
     var previousLength = 0
     while unsafe offset < entriesEnd {

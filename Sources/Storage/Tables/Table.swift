@@ -26,7 +26,7 @@ package struct TableLookup {
 /// The root block and the range deletions stay in memory, charged to the cache's budget; everything else goes through the
 /// cache. The file is removed with the last reference once `markObsolete` was called: cursors and pinned sets keep it.
 ///
-/// `@unchecked Sendable`: everything is written by the initialiser and only read from then on, save for one atomic.
+/// `@unchecked Sendable`: everything is written by the initialiser and only read from then on, save for two atomics.
 @safe
 package final class Table: @unchecked Sendable {
   package let metadata: TableMetadata
@@ -45,6 +45,9 @@ package final class Table: @unchecked Sendable {
   let footer: TableFooter
   private let reservedSizeBytes: Int
   private let isObsolete = Atomic<Bool>(false)
+  /// Counts searches that found their key since the last that did not, up to `trustedStreak`: see `find`.
+  private let streak = Atomic<UInt8>(0)
+  private static var trustedStreak: UInt8 { 4 }
 
   /// Opens the file and reads footer, properties, root and range deletions, and nothing else.
   ///
@@ -168,38 +171,40 @@ package final class Table: @unchecked Sendable {
   /// The newest entry of `key` at or below `version`, range deletions left aside. Blocks without a version after `floor`
   /// are not looked at: an entry at or below it may be missed.
   ///
-  /// The filter decides before a leaf is read: a key that is not here costs no reading besides the filter's. Where nothing
-  /// has to be read, and the key is probably here, the filter is not asked: its answer takes as many cache lines from memory
-  /// as the search that it might save.
+  /// The filter decides before a leaf is read: a key that is not here costs no reading besides the filter's. But while all keys
+  /// that are asked for are here, it is not asked: its answer takes as many cache lines as the search, and filters nobody needs
+  /// leave the cache to the leaves. The first key that is missing ends that, at the cost of one search.
   ///
   /// The caller stands in a section of the cache's epochs. The value is kept by `pin`.
-  ///
-  /// - Parameter isExpected: the key is probably here: nothing is left to search after this table.
   @inline(__always)
   func find(
-    _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, isExpected: Bool,
-    _ pin: inout BlockPin
+    _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, _ pin: inout BlockPin
+  ) throws(StorageError) -> TableLookup {
+    let before = streak.load(ordering: .relaxed)
+    let found = unsafe try search(key, before < Self.trustedStreak ? hash : nil, version, floor: floor, &pin)
+    // All readers share the line: only every eighth key counts, so that it is seldom written where hits and misses are mixed.
+    if unsafe found.outcome == .absent {
+      if before > 0 { streak.store(0, ordering: .relaxed) }
+    } else if before < Self.trustedStreak, hash & 7 == 0 {
+      streak.store(before &+ 1, ordering: .relaxed)
+    }
+    return unsafe found
+  }
+
+  /// - Parameter hash: the key's, where the filter is to be asked.
+  @inline(__always)
+  private func search(
+    _ key: UnsafeRawBufferPointer, _ hash: UInt64?, _ version: Version, floor: UInt64, _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
     guard let rootEntry = unsafe root.seekIndex(key, version.rawValue) else { return unsafe .absent }
     let leafChild = unsafe try child(root, rootEntry, ofRoot: true)
     if leafChild.minimumVersion > version.rawValue || leafChild.maximumVersion <= floor { return unsafe .absent }
-    var leafBlock = unsafe isExpected ? index.find(number, leafChild.handle.offset) : nil
-    var isFiltered = false
-    if unsafe leafBlock == nil {
-      guard try mayContain(hash, leafChild.filter) else { return unsafe .absent }
-      isFiltered = true
-      unsafe leafBlock = unsafe try cached(leafChild.handle, .leaf)
-    }
-    let leaf = unsafe try view(leafBlock.unsafelyUnwrapped, leafChild.handle, .leaf)
+    if let hash, try !mayContain(hash, leafChild.filter) { return unsafe .absent }
+    let leaf = unsafe try view(cached(leafChild.handle, .leaf), leafChild.handle, .leaf)
     guard let leafEntry = unsafe leaf.seekIndex(key, version.rawValue) else { return unsafe .absent }
     let dataChild = unsafe try child(leaf, leafEntry, ofRoot: false)
     if dataChild.minimumVersion > version.rawValue || dataChild.maximumVersion <= floor { return unsafe .absent }
-    var dataBlock = unsafe index.find(number, dataChild.handle.offset)
-    if unsafe dataBlock == nil {
-      if !isFiltered, try !mayContain(hash, leafChild.filter) { return unsafe .absent }
-      unsafe dataBlock = unsafe try load(dataChild.handle, .data)
-    }
-    let block = unsafe dataBlock.unsafelyUnwrapped
+    let block = unsafe try cached(dataChild.handle, .data)
     let data = unsafe try view(block, dataChild.handle, .data)
     let found = unsafe data.find(key, version.rawValue)
     switch found.outcome {

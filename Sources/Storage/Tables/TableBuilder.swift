@@ -36,7 +36,8 @@ package final class TableBuilder {
   private var blockHashes = ByteWriter()
   private var keyHashes: [UInt64] = []
 
-  private var lastKey: [UInt8] = []
+  private let last = OwnedBytes()
+  private var lastKey: [UInt8] { unsafe Array(last.bytes) }
   private var lastVersion: UInt64 = 0
   /// Whether the filter of the current leaf has `lastKey`.
   private var isLastKeyInFilter = false
@@ -78,7 +79,7 @@ package final class TableBuilder {
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) throws(StorageError) {
     precondition(key.count <= WriteBatch.maximumKeySizeBytes && value.count <= WriteBatch.maximumValueSizeBytes)
-    let order = metadata.entryCount == 0 ? -1 : unsafe lastKey.withUnsafeBytes { unsafe compareKeys($0, key) }
+    let order = metadata.entryCount == 0 ? -1 : unsafe compareKeys(last.bytes, key)
     guard order < 0 || (order == 0 && version.rawValue < lastVersion) else {
       // A compaction of tables that were made wrongly must not make more of them.
       throw .corruption(
@@ -175,8 +176,7 @@ package final class TableBuilder {
       }
     }
     if metadata.entryCount == 1 { metadata.lower = unsafe Array(key) }
-    let shared = isOlderVersion ? key.count : 0
-    unsafe lastKey.replace(with: key, keeping: shared)
+    if !isOlderVersion { unsafe last.assign(key) }
     lastVersion = version.rawValue
   }
 
@@ -210,6 +210,7 @@ package final class TableBuilder {
 
   /// Adds the waiting block to the leaf, under a separator that is shorter than its last key where that is possible.
   private func addToIndex(_ entry: IndexEntry, before key: UnsafeRawBufferPointer) throws(StorageError) {
+    let lastKey = lastKey
     // Who looks for what is between a large block and the next is sent past it: there nothing is shortened.
     let separator = entry.isLarge ? nil : unsafe Self.separator(between: lastKey, and: key)
     if let separator {

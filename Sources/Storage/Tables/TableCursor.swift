@@ -312,6 +312,7 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe dataPin = try pinData(child.handle, isNext: isNext)
     unsafe data = try view(dataPin, child.handle, .data)
     unsafe dataOffset = child.handle.offset
+    if isNext { unsafe data.prefetch(from: 0, to: 4 << 10) }
     guard unsafe data.restartCount > 0 else { throw dataDamage }
     return true
   }

@@ -34,7 +34,7 @@ package final class TableOutput {
   private var deletions: [RangeDeletionBuilder.OwnedFragment]
   private var nextDeletion = 0
   private var builder: TableBuilder?
-  private var lastKey: [UInt8] = []
+  private let lastKey = OwnedBytes()
   private var hasKey = false
   private var finished: [TableMetadata] = []
   private var paths: [String] = []
@@ -70,10 +70,9 @@ package final class TableOutput {
   package func add(
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) throws(StorageError) {
-    let isNewKey = unsafe !hasKey || lastKey.withUnsafeBytes { unsafe compareKeys($0, key) != 0 }
-    if isNewKey {
+    if unsafe !hasKey || !lastKey.isEqual(key) {
       if unsafe builder != nil && shouldCut(before: key) { try finishTable(before: unsafe Array(key)) }
-      unsafe lastKey.replace(with: key, keeping: 0)
+      unsafe lastKey.assign(key)
       hasKey = true
     }
     unsafe try openBuilder().add(key, version, kind, value)

@@ -5,7 +5,7 @@ internal import Platform
 ///
 /// The first chunk is small enough for the allocator's per-thread cache, later ones grow to 1 MiB, and to 8 MiB in an arena
 /// of more than that; what is larger than a quarter of a chunk gets a chunk of its own. Nothing moves until `free()`, which
-/// returns chunks of 1 MiB and more to the system: the allocator would keep those of the last bulk load for the next.
+/// returns chunks of 1 MiB and more to `LargeMemory`: the allocator would keep all those of the last bulk load for the next.
 @unsafe
 struct Arena {
   private static let firstChunkSizeBytes = 1000
@@ -78,9 +78,13 @@ struct Arena {
 
   private mutating func newChunk(_ size: Int) -> UnsafeMutableRawPointer {
     unsafe sizeBytes += size
+    var size = size
     let chunk: UnsafeMutableRawPointer
     if unsafe size >= Arena.largestChunkSizeBytes {
-      unsafe chunk = LargeMemory.map(size)
+      let memory = unsafe LargeMemory.borrow(size)
+      // It is not empty.
+      unsafe chunk = memory.baseAddress!
+      size = memory.count
     } else {
       // Less than 1 MiB: nobody gets on where that is not to be had. What statements ask for is bounded by
       // `transactionSizeBytes` before.
@@ -108,7 +112,7 @@ struct Arena {
       unsafe chunk = unsafe current.load(as: UnsafeMutableRawPointer?.self)
       let size = unsafe current.load(fromByteOffset: 8, as: Int.self)
       if unsafe size >= Arena.largestChunkSizeBytes {
-        unsafe LargeMemory.unmap(current, size)
+        unsafe LargeMemory.giveBack(UnsafeMutableRawBufferPointer(start: current, count: size))
       } else {
         unsafe Glibc.free(current)
       }

@@ -51,9 +51,5 @@ extension Transaction {
 /// `Array.withUnsafeBytes` with typed errors.
 @inline(__always)
 func withBytes<R, E: Error>(_ bytes: [UInt8], _ body: (UnsafeRawBufferPointer) throws(E) -> R) throws(E) -> R {
-  var result: Result<R, E>?
-  unsafe bytes.withUnsafeBytes { buffer in
-    do throws(E) { result = unsafe .success(try body(buffer)) } catch { result = .failure(error) }
-  }
-  return unsafe try result.unsafelyUnwrapped.get()
+  unsafe try bytes.withUnsafeBufferPointer { (buffer) throws(E) in unsafe try body(UnsafeRawBufferPointer(buffer)) }
 }

@@ -1,6 +1,5 @@
 internal import Commits
 package import Encoding
-internal import Glibc
 internal import Platform
 internal import Storage
 
@@ -159,39 +158,5 @@ enum EncodedBatch {
     case .small(let bytes): unsafe bytes
     case .large(let batch): unsafe batch.bytes
     }
-  }
-}
-
-/// Writes to memory that is known to be large enough.
-@unsafe
-struct RawWriter {
-  private var place: UnsafeMutableRawPointer
-
-  init(_ place: UnsafeMutableRawPointer) { unsafe self.place = unsafe place }
-
-  func count(from start: UnsafeMutableRawPointer) -> Int { unsafe place - start }
-
-  @inline(__always)
-  mutating func append(_ byte: UInt8) {
-    unsafe place.storeBytes(of: byte, as: UInt8.self)
-    unsafe place += 1
-  }
-
-  @inline(__always)
-  mutating func append(varint value: UInt64) {
-    var rest = value
-    while rest >= 0x80 {
-      unsafe append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
-    }
-    unsafe append(UInt8(truncatingIfNeeded: rest))
-  }
-
-  @inline(__always)
-  mutating func append(lengthPrefixed bytes: UnsafeRawBufferPointer) {
-    unsafe append(varint: UInt64(bytes.count))
-    guard bytes.count > 0 else { return }
-    unsafe memcpy(place, bytes.baseAddress.unsafelyUnwrapped, bytes.count)
-    unsafe place += bytes.count
   }
 }

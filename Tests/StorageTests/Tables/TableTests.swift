@@ -60,6 +60,31 @@ import Testing
     #expect(throws: StorageError.self) { try StoreHarness.get(store, [2, 7], at: Version(3)) }
   }
 
+  /// Without a cache every block that a search looks at is a miss: filter, leaf and data block.
+  @Test func theFilterIsLeftAsideWhileAllKeysAreFound() throws {
+    let disk = SimulatedDisk(seed: 5)
+    try disk.createDirectory("/db")
+    func key(_ number: Int) -> [UInt8] { [1, UInt8(number >> 8), UInt8(number & 255)] }
+    let builder = try TableBuilder(disk: disk, path: "/db/one", number: 1, options: TableOptions())
+    for number in stride(from: 0, through: 2000, by: 2) {
+      try key(number).withUnsafeBytes { try builder.add($0, Version(1), .put, $0) }
+    }
+    let cache = BlockCache(capacityBytes: 0)
+    let table = try Table(disk: disk, path: "/db/one", number: 1, expected: builder.finish(), cache: cache)
+    let set = TableSet(levels: [[table]] + Array(repeating: [], count: TableSet.levelCount - 1), cache: cache)
+    func blocksRead(for number: Int) throws -> UInt64 {
+      let before = cache.statistics.misses
+      var pin = BlockPin()
+      let outcome = try key(number).withUnsafeBytes { try set.find($0, at: Version(1), &pin).outcome }
+      #expect(outcome == (number % 2 == 0 ? .put : .absent))
+      return cache.statistics.misses - before
+    }
+    #expect(try blocksRead(for: 1) == 1)
+    let found = try stride(from: 0, to: 400, by: 2).map(blocksRead)
+    #expect(found.first == 3 && found.last == 2)
+    #expect(try [1, 1, 2].map(blocksRead) == [2, 1, 3])
+  }
+
   /// A limit on versions passes over blocks, and loses nothing that counts.
   @Test func cursorsPassOverBlocksByVersion() throws {
     let disk = SimulatedDisk(seed: 2)
