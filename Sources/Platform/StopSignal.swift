@@ -18,7 +18,7 @@ package import Synchronization
 ///
 /// `@unchecked Sendable`: the memory holds one atomic, initialised before the object is shared and freed with it.
 @safe
-package final class StopSignal: @unchecked Sendable {
+@usableFromInline package final class StopSignal: @unchecked Sendable {
   private let word: UnsafeMutablePointer<Atomic<UInt64>>
 
   package init() {
@@ -76,25 +76,15 @@ package final class StopSignal: @unchecked Sendable {
 
   // MARK: The thread's
 
-  private static let key: pthread_key_t = {
-    var key = pthread_key_t()
-    let status = unsafe pthread_key_create(&key, nil)
-    precondition(status == 0, "no thread-specific key is free")
-    return key
-  }()
+  @usableFromInline static let key = ThreadKey<StopSignal>()
 
   /// The signal of the work that the calling thread does; nil where nothing can stop it.
-  package static var current: StopSignal? {
-    guard let pointer = unsafe pthread_getspecific(key) else { return nil }
-    return unsafe Unmanaged<StopSignal>.fromOpaque(pointer).takeUnretainedValue()
-  }
+  package static var current: StopSignal? { key.current }
 
   /// Runs `body`, whose work this signal stops. Work within work has its own.
+  @inlinable @inline(__always)
   package func attended<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
-    let outer = unsafe pthread_getspecific(StopSignal.key)
-    _ = unsafe pthread_setspecific(StopSignal.key, Unmanaged.passUnretained(self).toOpaque())
-    defer { _ = unsafe pthread_setspecific(StopSignal.key, outer) }
-    return try body()
+    try StopSignal.key.holding(self, body)
   }
 }
 

@@ -188,12 +188,9 @@ package final class StatisticsStore: Sendable {
   private func compared(
     _ statistics: TableStatistics, _ storage: ObjectID, _ tables: inout Tables
   ) -> TableStatistics {
-    let (now, then) = (statistics.rows, statistics.planned)
-    guard now > 2 * then + 100 || then > 2 * now + 100 else { return statistics }
-    mark(storage, &tables)
-    var copy = statistics
-    copy.planned = now
-    return copy
+    var statistics = statistics
+    if statistics.add(rows: 0) { mark(storage, &tables) }
+    return statistics
   }
 
   /// Whether a full scan should keep some of its rows: nobody has, or the table has changed much since.
@@ -203,11 +200,20 @@ package final class StatisticsStore: Sendable {
   }
   func changed(_ storage: ObjectID, by delta: Int) {
     tables.withLock { tables in
-      let isKnown = tables.known[storage] != nil
-      var statistics = tables.known[storage] ?? tables.filling[storage] ?? TableStatistics(rows: 0)
-      statistics.rows = max(0, statistics.rows + Double(delta))
-      statistics = compared(statistics, storage, &tables)
-      if isKnown { tables.known[storage] = statistics } else { tables.filling[storage] = statistics }
+      // Where they lie: every statement that adds or deletes rows comes here.
+      let isDue =
+        tables.known[storage]?.add(rows: delta) ?? tables.filling[storage, default: .init(rows: 0)].add(rows: delta)
+      if isDue { mark(storage, &tables) }
     }
+  }
+}
+
+extension TableStatistics {
+  /// Returns whether plans are to be made anew, which are then taken to be for the rows that there are now.
+  fileprivate mutating func add(rows delta: Int) -> Bool {
+    rows = max(0, rows + Double(delta))
+    guard rows > 2 * planned + 100 || planned > 2 * rows + 100 else { return false }
+    planned = rows
+    return true
   }
 }

@@ -124,6 +124,10 @@ package final class SQLSession {
   /// Ends the statement that runs; see Interruption.swift.
   let stop = StopSignal()
   private var knownTypes: TypeScope?
+  /// A label may have been added since a statement was planned. Made once: every parameter is read with it at hand.
+  private lazy var renewTypes: () -> Void = { [unowned self] in
+    try? inTransaction { () throws(SQLError) in _ = try self.catalog() }
+  }
   /// Somebody else says when statements begin (`expectStatement`) and when their time is up.
   package var isSupervised = false
   /// How commits that end a message are made; nil: they block until they are durable.
@@ -398,10 +402,7 @@ package final class SQLSession {
   /// Runs `body`, which reads values of a client's parameters. There need not be a transaction.
   package func readingParameters<R>(_ body: () throws(SQLError) -> R) throws(SQLError) -> R {
     let types = self.types
-    types.renew = { [unowned self] in
-      // A label may have been added since the statement was planned.
-      try? inTransaction { () throws(SQLError) in _ = try self.catalog() }
-    }
+    types.renew = renewTypes
     defer { types.renew = nil }
     return try types.lent(body)
   }

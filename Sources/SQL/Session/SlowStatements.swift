@@ -60,6 +60,8 @@ package final class SlowStatements: Sendable {
   private let entries = Mutex<[Key: Entry]>([:])
   /// Until when a statement is awaited that is to be measured.
   private let awaitedUntil = Atomic<Int64>(.min)
+  /// Counts the times that one came to be awaited: a statement that was not awaited need not ask again before this changes.
+  let awaitings = Atomic<UInt64>(0)
 
   /// The time in microseconds since 2000, some milliseconds late: it costs next to nothing.
   static func roughClock() -> Int64 {
@@ -109,7 +111,9 @@ package final class SlowStatements: Sendable {
       if let plan, plan.utf8.count <= Self.longestPlan { entry.plan = plan }
       entry.attempts = entry.hasOldPlan(time) ? Self.attempts : 0
       entries[key] = entry
-      if entry.attempts > 0 { awaitedUntil.store(time + Self.patience, ordering: .relaxed) }
+      guard entry.attempts > 0 else { return }
+      awaitedUntil.store(time + Self.patience, ordering: .relaxed)
+      awaitings.wrappingAdd(1, ordering: .relaxed)
     }
   }
 
@@ -140,10 +144,12 @@ extension SQLSession {
   /// Where the next run of the statement is awaited to be measured, what measures it.
   func measurement(_ prepared: PreparedStatement) -> Measurement? {
     let slow = database.slowStatements
-    guard slow.awaitsAny(at: statementStart), !prepared.isInternal,
-      slow.takeAttempt(SlowStatements.Key(prepared, role: user))
-    else { return nil }
-    return Measurement()
+    guard slow.awaitsAny(at: statementStart), !prepared.isInternal else { return nil }
+    let awaitings = slow.awaitings.load(ordering: .relaxed)
+    guard prepared.unawaitedAt != awaitings else { return nil }
+    if slow.takeAttempt(SlowStatements.Key(prepared, role: user)) { return Measurement() }
+    prepared.unawaitedAt = awaitings
+    return nil
   }
 
   /// Whether the statement has taken so long by now that it is remembered.

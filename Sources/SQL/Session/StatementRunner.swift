@@ -227,6 +227,8 @@ package final class PreparedStatement {
   var plannedSizes = UInt64.max
   /// The session's settings for which the search path was last found to be the same.
   var settingsGeneration: UInt64 = .max
+  /// `SlowStatements.awaitings` when it was last found not to be one that is to be measured.
+  var unawaitedAt: UInt64 = 0
   let prepareTime: Int64
   /// By which its runs are counted together.
   private(set) lazy var shape = StatementShape(text)

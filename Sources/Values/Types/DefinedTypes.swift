@@ -1,4 +1,4 @@
-internal import Glibc
+public import Platform
 internal import Syntax
 
 // Types that applications define, in a program whose types are otherwise known when it is compiled.
@@ -294,7 +294,7 @@ package final class DefinedTypes: Sendable {
 /// Where the work of a thread finds the types of its database.
 ///
 /// Used by one thread at a time, as the session is that owns it.
-@safe package final class TypeScope {
+@safe @usableFromInline package final class TypeScope {
   /// As the work saw them last, for values; as they are, for names.
   private let types: () -> DefinedTypes
   private let newest: () -> DefinedTypes
@@ -310,25 +310,13 @@ package final class DefinedTypes: Sendable {
     path = searchPath
   }
 
-  private static let key: pthread_key_t = {
-    var key = pthread_key_t()
-    let status = unsafe pthread_key_create(&key, nil)
-    precondition(status == 0, "no thread-specific key is free")
-    return key
-  }()
+  @usableFromInline static let key = ThreadKey<TypeScope>()
 
-  private static var current: TypeScope? {
-    guard let pointer = unsafe pthread_getspecific(key) else { return nil }
-    return unsafe Unmanaged<TypeScope>.fromOpaque(pointer).takeUnretainedValue()
-  }
+  private static var current: TypeScope? { key.current }
 
   /// Runs `body`, which finds types here.
-  package func lent<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
-    let outer = unsafe pthread_getspecific(TypeScope.key)
-    _ = unsafe pthread_setspecific(TypeScope.key, Unmanaged.passUnretained(self).toOpaque())
-    defer { _ = unsafe pthread_setspecific(TypeScope.key, outer) }
-    return try body()
-  }
+  @inlinable @inline(__always)
+  package func lent<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R { try TypeScope.key.holding(self, body) }
 
   static func entry(_ id: TypeID) -> DefinedTypes.Entry? { current?.types()[id] }
   /// The domain with this number.
