@@ -9,15 +9,20 @@ package struct SystemRandomness: Randomness {
 
   package mutating func next() -> UInt64 {
     var word: UInt64 = 0
-    let code = unsafe withUnsafeMutableBytes(of: &word) { unsafe synod_random($0.baseAddress, $0.count) }
-    precondition(code == 0, "the system has no randomness (errno \(code))")
+    unsafe withUnsafeMutableBytes(of: &word, Self.fill)
     return word
   }
 
   /// Bytes that nobody can guess.
   package static func bytes(_ count: Int) -> [UInt8] {
-    var random = SystemRandomness()
-    return (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) }
+    var bytes = [UInt8](repeating: 0, count: count)
+    unsafe bytes.withUnsafeMutableBytes(fill)
+    return bytes
+  }
+
+  private static func fill(_ memory: UnsafeMutableRawBufferPointer) {
+    let code = unsafe synod_random(memory.baseAddress, memory.count)
+    precondition(code == 0, "the system has no randomness (errno \(code))")
   }
 }
 

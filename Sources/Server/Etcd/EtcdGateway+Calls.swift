@@ -49,11 +49,14 @@ extension EtcdGateway: GRPCService {
   /// Any number of watches, for as long as the client stays.
   private func watch(_ call: GRPCCall, _ login: ConsoleLogins.Login, _ parts: Parts) async throws {
     var watches: [Int64: EtcdWatch] = [:]
+    var nextID: Int64 = 0
     defer { for watch in watches.values { parts.hub.remove(watch) } }
     while let message = try await call.next() {
       let asked = try EtcdMessage(.watchRequest, protobuf: message)
       if let wish = asked.message("create_request") {
-        if let watch = try await begin(wish, beside: watches, call, login, parts) { watches[watch.id] = watch }
+        while watches[nextID] != nil { nextID += 1 }
+        let watch = try await begin(wish, otherwise: nextID, beside: watches, call, login, parts)
+        if let watch { watches[watch.id] = watch }
       } else if let id = asked.message("cancel_request")?.integer("watch_id") {
         guard let watch = watches.removeValue(forKey: id) else { continue }
         parts.hub.remove(watch)
@@ -67,20 +70,18 @@ extension EtcdGateway: GRPCService {
   }
 
   /// Nil: the watch cannot be, and the client was told why.
+  ///
+  /// - Parameter free: its number where the client has chosen none.
   private func begin(
-    _ wish: EtcdMessage, beside watches: [Int64: EtcdWatch], _ call: GRPCCall, _ login: ConsoleLogins.Login,
-    _ parts: Parts
+    _ wish: EtcdMessage, otherwise free: Int64, beside watches: [Int64: EtcdWatch], _ call: GRPCCall,
+    _ login: ConsoleLogins.Login, _ parts: Parts
   ) async throws -> EtcdWatch? {
     do {
       var wish = wish
       // As etcd does: the lowest key.
       if wish.bytes("key").isEmpty, let key = wish.type.field("key") { wish.set(key, .bytes([0])) }
-      var id = wish.integer("watch_id")
-      if id == 0 {
-        while watches[id] != nil { id += 1 }
-      } else if watches[id] != nil {
-        throw EtcdError.invalid("there is a watch of the number \(id)")
-      }
+      let id = wish.integer("watch_id") == 0 ? free : wish.integer("watch_id")
+      guard watches[id] == nil else { throw EtcdError.invalid("there is a watch of the number \(id)") }
       let watch = try EtcdWatch(wish, id: id, parts.node) { call.output.send($0.protobuf) }
       return try await follow(watch, login, parts) ? watch : nil
     } catch {

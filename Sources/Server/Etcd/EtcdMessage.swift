@@ -39,10 +39,11 @@ package struct EtcdMessage: Sendable {
     assert(self.fields.allSatisfy { type.field($0.name) != nil }, "\(type.name) has no such field: \(fields)")
   }
 
-  /// Goes on from a message that was prepared, with more fields.
-  init(_ beginning: EtcdPrepared, _ fields: [(String, Value?)]) {
-    self.init(beginning.message.type, fields)
-    self.beginning = beginning
+  /// These fields behind those of a message of the same type that was prepared.
+  func following(_ beginning: EtcdPrepared) -> EtcdMessage {
+    var whole = self
+    whole.beginning = beginning
+    return whole
   }
 
   /// Sets a field; of a list, adds to it.

@@ -48,7 +48,9 @@ final class EtcdWatch: Sendable {
   private let wantsProgress: Bool
   private let beginsNow: Bool
   private let position: Atomic<Int64>
-  /// When it was last told anything.
+  /// What its answers have beside what all are told.
+  private let own: EtcdMessage
+  /// When it was last told anything, if it `wantsProgress`.
   private let lastWord = Atomic(LinuxClock().bootNanoseconds)
   private let node: EtcdNode
   private let send: @Sendable (EtcdMessage) -> Void
@@ -58,6 +60,7 @@ final class EtcdWatch: Sendable {
     _ request: EtcdMessage, id: Int64, _ node: EtcdNode, send: @escaping @Sendable (EtcdMessage) -> Void
   ) throws(EtcdError) {
     self.id = id
+    own = EtcdMessage(.watchResponse, [("watch_id", .integer(id))])
     self.node = node
     range = try EtcdRange(request)
     filters = request.choices("filters")
@@ -82,7 +85,7 @@ final class EtcdWatch: Sendable {
   }
 
   private func tell(_ message: EtcdMessage) {
-    lastWord.store(LinuxClock().bootNanoseconds, ordering: .relaxed)
+    if wantsProgress { lastWord.store(LinuxClock().bootNanoseconds, ordering: .relaxed) }
     send(message)
   }
 
@@ -92,11 +95,13 @@ final class EtcdWatch: Sendable {
   }
 
   /// Tells of the events of one commit.
-  func take(_ commit: EtcdCommit) {
+  ///
+  /// - Parameter isInRange: all of them are known to be of its keys.
+  func take(_ commit: EtcdCommit, isInRange: Bool = false) {
     guard commit.revision > after else { return }
     position.store(commit.revision, ordering: .relaxed)
-    if !wantsPrevious, commit.events.allSatisfy(wants) {
-      return tell(EtcdMessage(commit.told, [("watch_id", .integer(id))]))
+    if !wantsPrevious, isInRange && filters.isEmpty || commit.events.allSatisfy(wants) {
+      return tell(own.following(commit.told))
     }
     let told = commit.events.filter(wants)
     guard !told.isEmpty else { return }
@@ -147,7 +152,8 @@ private struct EtcdWatchTable {
   func take(_ commit: EtcdCommit) {
     for watch in ofRanges.values { watch.take(commit) }
     // Of a key that was changed twice its watches hear once, with both.
-    for key in Set(commit.events.map(\.key)) { for watch in (ofKeys[key] ?? [:]).values { watch.take(commit) } }
+    let keys = Set(commit.events.map(\.key))
+    for key in keys { for watch in (ofKeys[key] ?? [:]).values { watch.take(commit, isInRange: keys.count == 1) } }
   }
 }
 

@@ -88,7 +88,10 @@ final class GRPCStreamHandler: ChannelDuplexHandler, RemovableChannelHandler {
     let mail = Mail()
     call.output.begin { message in
       guard let message, mail.add(message) else { return }
-      loop.execute { for message in mail.take() { held.value.0.write(message, held.value.1) } }
+      loop.execute {
+        let (handler, context) = held.value
+        for message in mail.take() { handler.write(message, context) }
+      }
     }
     task = Task(executorPreference: executor) {
       let status = await service.answer(call)
@@ -117,8 +120,7 @@ final class GRPCStreamHandler: ChannelDuplexHandler, RemovableChannelHandler {
     }
     // As GRPCFrames.swift tells.
     let before = pending.readableBytes
-    pending.writeInteger(0 as UInt8)
-    pending.writeInteger(UInt32(message.count))
+    pending.writeMultipleIntegers(0 as UInt8, UInt32(message.count))
     pending.writeBytes(message)
     unsentSizeBytes += pending.readableBytes - before
   }
