@@ -12,12 +12,19 @@ import targets
 
 MEMORY_MEBIBYTES = 500
 
-# In this order, on one table.
+KINDS = 100_003
+TABLES = [
+    "CREATE TABLE kinds (id int PRIMARY KEY)",
+    f"INSERT INTO kinds SELECT generate_series(0, {KINDS - 1})",
+    "CREATE TABLE big (id bigint PRIMARY KEY, kind int, amount bigint)",
+    "CREATE TABLE other (id bigint PRIMARY KEY, kind int REFERENCES kinds, amount bigint)",
+]
+# In this order.
 STATEMENTS = {
     "COPY": "\\copy big from pstdin csv",
     "CREATE INDEX": "CREATE INDEX ON big (kind)",
     "UPDATE": "UPDATE big SET amount = amount + 1",
-    "INSERT … SELECT": "INSERT INTO other SELECT * FROM big",
+    "INSERT … SELECT, with a foreign key": "INSERT INTO other SELECT * FROM big",
 }
 
 
@@ -75,11 +82,12 @@ LARGE = {}
 
 
 def large(world, rows):
-    """The figures of all statements, which run once."""
-    if not LARGE:
+    """The figures of all statements, which run once, though one fails."""
+    if "begun" not in LARGE:
+        LARGE["begun"] = True
         server = world.start_synod("synod-large", ["--http", "off", "--memory", str(MEMORY_MEBIBYTES)])
         try:
-            cases.psql(server, *(f"CREATE TABLE {name} (id bigint PRIMARY KEY, kind int, amount bigint)" for name in ("big", "other")))
+            cases.psql(server, *TABLES)
             figures = {name: transaction(server, statement, rows) for name, statement in STATEMENTS.items()}
             found = cases.psql(server, "\\pset tuples_only", "SELECT count(*) FROM other WHERE amount = id + 1")
             if int(found) != rows:
@@ -88,6 +96,8 @@ def large(world, rows):
         finally:
             server.stop()
             world.directory("synod-large")
+    if STATEMENTS.keys() - LARGE.keys():
+        raise RuntimeError("one of the statements has failed")
     return LARGE
 
 
@@ -98,7 +108,7 @@ def transaction(server, statement, rows):
         file.write("5")
     lines = rows if "pstdin" in statement else 0
     data = subprocess.Popen(
-        ["awk", f'BEGIN {{ for (i = 0; i < {lines}; i++) printf "%d,%d,%d\\n", i, i * 7919 % 100003, i }}'], stdout=subprocess.PIPE)
+        ["awk", f'BEGIN {{ for (i = 0; i < {lines}; i++) printf "%d,%d,%d\\n", i, i * 7919 % {KINDS}, i }}'], stdout=subprocess.PIPE)
     start = time.monotonic()
     try:
         told = cases.psql(server, "BEGIN", statement, "\\timing on", "COMMIT", stdin=data.stdout)

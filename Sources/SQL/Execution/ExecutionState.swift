@@ -95,6 +95,8 @@ protocol StatementServices: AnyObject {
   func shapes(of table: TableDescriptor) throws(SQLError) -> [UInt32: RowShape]
   /// Runs the checks that waited for the end of the statement, and keeps the deferred ones for the commit.
   func check(_ pending: [PendingCheck], _ transaction: Transaction) throws(SQLError)
+  /// Drops those that need not wait, in the middle of a statement.
+  func shorten(_ pending: PendingChecks, _ transaction: Transaction) throws(SQLError)
   /// Calls a function of the user's: types of the arguments where the function is polymorphic.
   func call(
     _ routine: Routine, _ types: [SQLType], _ arguments: Arguments, into arena: Arena

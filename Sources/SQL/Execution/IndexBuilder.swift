@@ -20,12 +20,13 @@ final class IndexBuilder {
     var isUnique: Bool
   }
 
-  private static let chunkBytes = 32 << 20
+  /// Of entries and their bytes. Growing and sorting take up to thrice as much, beside the write set that they go to.
+  private let chunkBytes = min(96 << 20, ProcessMemory.limit / 24)
   private var entries: [Entry] = []
   private var bytes = ByteBuffer(capacity: 1 << 16)
 
   /// Whether it is time to write.
-  var isFull: Bool { bytes.count >= IndexBuilder.chunkBytes }
+  var isFull: Bool { bytes.count + entries.count * MemoryLayout<Entry>.stride >= chunkBytes }
 
   /// - Parameter isUnique: whether no other row may have the same key.
   func add(_ key: Bytes, _ value: Bytes, isUnique: Bool) {

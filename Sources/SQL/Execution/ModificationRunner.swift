@@ -162,7 +162,7 @@ final class ModificationRunner {
     isViewed = isPart || state.isViewed
     target = named
     named.writer.checks = pending
-    pending.list.removeAll()
+    _ = pending.take()
     try beginTriggers()
     defer {
       triggers = nil
@@ -198,8 +198,7 @@ final class ModificationRunner {
       }
     }
     if let triggers { for event in events.reversed() { triggers.end(event, &pending.list) } }
-    let checks = pending.list
-    pending.list = []
+    let checks = pending.take()
     state.services.rowsChanged(planned.bound.table.storage, by: named.writer.takeDelta())
     members?.finish()
     if !checks.isEmpty {
@@ -364,6 +363,10 @@ final class ModificationRunner {
 
   /// Changes what stands in the frame; false if nothing was to be done.
   private func change() throws(SQLError) -> Bool {
+    // Where rows refer to those of their own table, a row that is there may be one that the statement is about to change.
+    if pending.isLong, !named.writer.refersToItself || events == [.insert] {
+      try writing { () throws(SQLError) in unsafe try state.services.shorten(pending, state.transaction) }
+    }
     evaluator.arena.reset()
     switch kind {
     case .insert: return try insert()

@@ -35,6 +35,24 @@ struct PendingCheck {
 /// What waits for the end of a statement, in order: one list for all tables that it writes to.
 final class PendingChecks {
   var list: [PendingCheck] = []
+  /// How many were left when the list was shortened last.
+  private var keptCount = 0
+
+  /// Whether it is time to `shorten` it: each check is looked at twice on average, at most.
+  var isLong: Bool { list.count >= max(4096, 2 * keptCount) }
+
+  func shorten(dropping isDone: (PendingCheck) throws(SQLError) -> Bool) throws(SQLError) {
+    var kept: [PendingCheck] = []
+    for check in list where try !isDone(check) { kept.append(check) }
+    list = kept
+    keptCount = kept.count
+  }
+
+  /// All of them; then there are none.
+  func take() -> [PendingCheck] {
+    defer { (list, keptCount) = ([], 0) }
+    return list
+  }
 }
 
 /// What became of an insert under ON CONFLICT.
@@ -542,6 +560,8 @@ final class TableWriter {
   }
 
   // MARK: Foreign keys
+
+  var refersToItself: Bool { foreignKeys.contains { $0.referencedTable == table.id } }
 
   private func require(_ foreign: ForeignKey, _ row: ValueBuffer) throws(SQLError) {
     let values = foreign.columns.map { row[$0 - 1] }

@@ -311,6 +311,7 @@ final class BulkInsert {
       unsafe try writer.insert(row, transaction, &evaluator.context)
     }
     count += 1
+    if writer.checks.isLong { try session.shorten(writer.checks, transaction) }
     try session.checkInterrupt()
   }
 
@@ -339,8 +340,7 @@ final class BulkInsert {
   /// The number of rows; checks that waited for the end are made.
   func finish() throws(SQLError) -> Int {
     triggers?.end(.insert, &writer.pending)
-    let pending = writer.pending
-    writer.pending = []
+    let pending = writer.checks.take()
     session.rowsChanged(table.storage, by: writer.takeDelta())
     members?.finish()
     if !pending.isEmpty { try session.check(pending, transaction) }

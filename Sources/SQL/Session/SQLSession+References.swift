@@ -37,6 +37,22 @@ extension SQLSession {
     }
   }
 
+  /// A replica's rows were checked where they come from: dumps and copies of tables are loaded this way.
+  var isReplica: Bool { settings.value("session_replication_role") == "replica" }
+
+  /// A load would keep a check for each of its rows. But a referenced row that is there, and locked, stays; should this
+  /// transaction itself take it away, the referenced side finds who refers to it. Only rows that are missing so far are waited for.
+  func shorten(_ pending: PendingChecks, _ transaction: Transaction) throws(SQLError) {
+    let isReplica = isReplica
+    try pending.shorten { (check) throws(SQLError) in
+      try checkInterrupt()
+      if isReplica { return check.isReference }
+      guard case .reference(_, let key, let values) = check.kind else { return false }
+      guard let parent = try catalog().tables[key.referencedTable] else { return false }
+      return try holdsReferenced(parent, key, values, transaction)
+    }
+  }
+
   func describe(_ table: TableDescriptor, _ columns: [Int], _ values: [Datum]) -> String {
     let arena = Arena()
     defer { withExtendedLifetime(arena) {} }
@@ -53,13 +69,7 @@ extension SQLSession {
   ) throws(SQLError) {
     let catalog = try catalog()
     guard let parent = catalog.tables[key.referencedTable] else { return }
-    let names = key.referencedColumns.map { parent.column($0).name }
-    var bytes = ByteBuffer(capacity: 64)
-    if let (table, index) = try entry(of: key, names, values, into: &bytes),
-      try lockReferenced(table, index, bytes.bytes, transaction)
-    {
-      return
-    }
+    if try holdsReferenced(parent, key, values, transaction) { return }
     // Where the check was put off, the row may have been changed or removed since.
     let child = catalog.tables[table.id] ?? table
     let condition = key.columns.enumerated().map { "\(SQLWriter.quoted(child.column($1).name)) = $\($0 + 1)" }
@@ -70,6 +80,16 @@ extension SQLSession {
       "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"",
       detail: "Key \(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
       schema: catalog.schema(table.schema)?.name, table: table.name, constraint: key.name)
+  }
+
+  /// Locks the row that the values refer to; returns whether it is there.
+  private func holdsReferenced(
+    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
+  ) throws(SQLError) -> Bool {
+    let names = key.referencedColumns.map { parent.column($0).name }
+    var bytes = ByteBuffer(capacity: 64)
+    guard let (table, index) = try entry(of: key, names, values, into: &bytes) else { return false }
+    return try lockReferenced(table, index, bytes.bytes, transaction)
   }
 
   /// Writes the key of the entry that a row with these values has in the index that makes them a key.

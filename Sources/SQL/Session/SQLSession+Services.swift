@@ -163,8 +163,7 @@ extension SQLSession: StatementServices {
   // MARK: Foreign keys
 
   func check(_ pending: [PendingCheck], _ transaction: Transaction) throws(SQLError) {
-    // A replica's rows were checked where they come from: dumps and copies of tables are loaded this way.
-    let isReplica = settings.value("session_replication_role") == "replica"
+    let isReplica = isReplica
     var now: [PendingCheck] = []
     for check in pending {
       if isReplica, check.isReference { continue }
