@@ -251,6 +251,23 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     try log.close()
   }
 
+  /// Nobody asks for it and no time passes: its size alone has the log thread write it.
+  @Test(.timeLimit(.minutes(1)))
+  func aFullFrameIsWrittenThoughNobodyWaits() throws {
+    let disk = SimulatedDisk(seed: 1)
+    let log = try Log.open("/db", disk: disk, options: smallLog())
+    var options = CommitPipelineOptions()
+    options.groupSizeBytes = 4096
+    options.unsyncedDelayNanoseconds = 3_600_000_000_000
+    let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: options) { _ in }
+    let version = try pipeline.append(batch(1))
+    try pipeline.commit(through: version, durable: false)
+    while log.state.last.version < version, !Task.isCancelled { sched_yield() }
+    #expect(try logged(Log.open("/db", disk: disk.survivor(seed: 9), options: smallLog())) == [batch(1)])
+    try pipeline.close()
+    try log.close()
+  }
+
   @Test func everyCrashKeepsWhatWasAcknowledged() throws {
     func run(_ disk: SimulatedDisk, _ acknowledged: inout Int) {
       do {

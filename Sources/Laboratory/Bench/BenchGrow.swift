@@ -58,8 +58,8 @@ struct BenchGrow: ParsableCommand {
     let opened = clock.bootNanoseconds
     defer { try? database.close() }
     let values = Self.values()
-    let loaded = try Self.keys.load(database, rows: rows, isDurable: false) {
-      Array(Self.value(UInt64($0), of: values))
+    let loaded = try Self.keys.load(database, rows: rows, isDurable: false, value: Array(values[..<100])) {
+      index, value in value.replaceSubrange(0..<100, with: Self.value(UInt64(index), of: values))
     }
     let loadSeconds = Double(clock.bootNanoseconds - opened) / 1e9
     var phases: [(name: String, measured: Measurement)] = []

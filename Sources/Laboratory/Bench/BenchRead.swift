@@ -71,7 +71,7 @@ struct BenchRead: ParsableCommand {
 
   private func load(_ database: Database) throws {
     let value = [UInt8](repeating: 0x76, count: 100)
-    _ = try Self.keys.load(database, rows: rows) { _ in value }
+    _ = try Self.keys.load(database, rows: rows, value: value)
     try database.execute("CREATE TABLE IF NOT EXISTS synod_bench_read (id bigint PRIMARY KEY, value text NOT NULL)")
     try fill(database, "synod_bench_read", rows: rows, with: "i, repeat('v', 100)")
   }

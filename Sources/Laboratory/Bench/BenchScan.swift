@@ -113,7 +113,7 @@ struct BenchScan: ParsableCommand {
 
   private func load(_ database: Database) throws {
     let value = [UInt8](repeating: 0x76, count: 100)
-    _ = try NumberedKeys("c").load(database, rows: rows) { _ in value }
+    _ = try NumberedKeys("c").load(database, rows: rows, value: value)
     try database.execute(
       """
       CREATE TABLE IF NOT EXISTS synod_bench_scan

@@ -7,18 +7,21 @@ struct NumberedKeys {
   init(_ letter: Character) { self.letter = letter.asciiValue ?? 0 }
 
   func write(_ index: UInt64, into key: inout [UInt8]) {
-    for byte in 0..<8 {
-      key[byte] = letter
-      key[8 + byte] = UInt8(truncatingIfNeeded: index >> UInt64(56 - 8 * byte))
+    unsafe key.withUnsafeMutableBytes { key in
+      unsafe key.storeBytes(of: UInt64(letter) &* 0x0101_0101_0101_0101, as: UInt64.self)
+      unsafe key.storeBytes(of: index.bigEndian, toByteOffset: 8, as: UInt64.self)
     }
   }
 
   /// Puts those below `rows` that are not there. What is there is a beginning of the whole, so a load that was ended goes on
   /// where it was.
+  /// - Parameter fill: makes a row's value of the last one's: to take memory for each would be measured, too.
   /// - Returns: how many those were.
   func load(
-    _ database: Database, rows: Int, isDurable: Bool = true, value: (_ index: Int) -> [UInt8]
+    _ database: Database, rows: Int, isDurable: Bool = true, value: [UInt8],
+    fill: (_ index: Int, _ value: inout [UInt8]) -> Void = { _, _ in }
   ) throws -> Int {
+    var value = value
     var key = [UInt8](repeating: 0, count: 16)
     var low = 0
     var high = rows
@@ -31,7 +34,8 @@ struct NumberedKeys {
       try database.transaction(isDurable: isDurable) { transaction in
         for index in start..<min(rows, start + 10_000) {
           write(UInt64(index), into: &key)
-          try transaction.put(key, value(index))
+          fill(index, &value)
+          try transaction.put(key, value)
         }
       }
     }

@@ -97,9 +97,9 @@ extension CommitPipeline {
           group.time = header.leaderTime
           if isAlone { try prepare(group, slot, leader) }
         }
-        if mustWrite || leader.frame.paddedSizeBytes >= options.groupSizeBytes,
-          !leader.frame.isEmpty
-        {
+        // A full frame that nobody waits for is the log thread's (`finish`), unless that never gets its turn.
+        let mostUnwritten = options.groupSizeBytes * (options.usesThread ? 4 : 1)
+        if mustWrite || leader.frame.paddedSizeBytes >= mostUnwritten, !leader.frame.isEmpty {
           try write(&leader)
           times.local = clock.bootNanoseconds
         }
@@ -183,6 +183,7 @@ extension CommitPipeline {
       }
       if unwritten > 0 && state.unwrittenSizeBytes == 0 { state.unwrittenSince = now }
       state.unwrittenSizeBytes = unwritten
+      if unwritten >= options.groupSizeBytes { state.isFlushAsked = true }
       state.inFlight = nil
       if let group {
         state.noteCrowd(after: group, limit: options.inlineWaiters)

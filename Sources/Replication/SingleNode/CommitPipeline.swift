@@ -23,7 +23,8 @@
 // Waiters sleep on a futex word of their group, so that a finished write wakes those whom it concerns and nobody else.
 //
 // Transactions that do not ask for durability ("unsynced") are delivered once their record is in the frame in memory; the
-// frame is written with the next durable group, at 1 MiB, or after 10 ms. They never overtake a durable one.
+// frame is written with the next durable group, or by the log thread at 1 MiB or after 10 ms: a load makes its next transaction
+// meanwhile. They never overtake a durable one.
 //
 // 1. Groups are delivered one at a time, in the order of versions.
 // 2. A group that needs durability is delivered only after the frame that ends with it was written. Who asks for durability

@@ -8,7 +8,7 @@ internal import Platform
 /// returns chunks of 1 MiB and more to `LargeMemory`: the allocator would keep all those of the last bulk load for the next.
 @unsafe
 struct Arena {
-  private static let firstChunkSizeBytes = 1000
+  private static let firstChunkSizeBytes = 1024
   private static let largestChunkSizeBytes = 1 << 20
   private static let hugeChunkSizeBytes = 8 << 20
   /// At the start of each chunk: the previous chunk, and the size of this one.
