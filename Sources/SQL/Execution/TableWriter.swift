@@ -561,7 +561,10 @@ final class TableWriter {
 
   // MARK: Foreign keys
 
-  var refersToItself: Bool { foreignKeys.contains { $0.referencedTable == table.id } }
+  /// Whether its rows may refer to each other; those of a partition do by way of the partitioned table.
+  var refersToItself: Bool {
+    foreignKeys.contains { own in referencing.contains { $0.key.referencedTable == own.referencedTable } }
+  }
 
   private func require(_ foreign: ForeignKey, _ row: ValueBuffer) throws(SQLError) {
     let values = foreign.columns.map { row[$0 - 1] }

@@ -40,17 +40,35 @@ extension SQLSession {
   /// A replica's rows were checked where they come from: dumps and copies of tables are loaded this way.
   var isReplica: Bool { settings.value("session_replication_role") == "replica" }
 
+  /// Whether it waits for the commit, as constraints are set now.
+  func isDeferred(_ check: PendingCheck) -> Bool {
+    let (name, deferrable) = check.constraint
+    return deferrable && (constraintModes[name] ?? constraintModes[""] ?? check.isDeferred)
+  }
+
   /// A load would keep a check for each of its rows. But a referenced row that is there, and locked, stays; should this
-  /// transaction itself take it away, the referenced side finds who refers to it. Only rows that are missing so far are waited for.
+  /// transaction itself take it away, the referenced side finds who refers to it. Of the other checks one is enough for each key.
+  /// Those lock nothing yet: another session may be about to bring the row, or, before a commit, to replace it.
   func shorten(_ pending: PendingChecks, _ transaction: Transaction) throws(SQLError) {
     let isReplica = isReplica
+    var awaited: Set<AwaitedRow> = []
     try pending.shorten { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica { return check.isReference }
-      guard case .reference(_, let key, let values) = check.kind else { return false }
-      guard let parent = try catalog().tables[key.referencedTable] else { return false }
-      return try holdsReferenced(parent, key, values, transaction)
+      guard case .reference(let table, let key, let values) = check.kind else { return false }
+      if !isDeferred(check), let parent = try catalog().tables[key.referencedTable],
+        try holdsReferenced(parent, key, values, locksMissing: false, transaction)
+      {
+        return true
+      }
+      return !awaited.insert(AwaitedRow(table: table.id, key: key.id, values: values)).inserted
     }
+  }
+
+  private struct AwaitedRow: Hashable {
+    var table: ObjectID
+    var key: ObjectID
+    var values: [Datum]
   }
 
   func describe(_ table: TableDescriptor, _ columns: [Int], _ values: [Datum]) -> String {
@@ -69,7 +87,7 @@ extension SQLSession {
   ) throws(SQLError) {
     let catalog = try catalog()
     guard let parent = catalog.tables[key.referencedTable] else { return }
-    if try holdsReferenced(parent, key, values, transaction) { return }
+    if try holdsReferenced(parent, key, values, locksMissing: true, transaction) { return }
     // Where the check was put off, the row may have been changed or removed since.
     let child = catalog.tables[table.id] ?? table
     let condition = key.columns.enumerated().map { "\(SQLWriter.quoted(child.column($1).name)) = $\($0 + 1)" }
@@ -83,12 +101,19 @@ extension SQLSession {
   }
 
   /// Locks the row that the values refer to; returns whether it is there.
+  ///
+  /// - Parameter locksMissing: also where it is not to be seen, and so waits for whoever is writing it.
   private func holdsReferenced(
-    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
+    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], locksMissing: Bool, _ transaction: Transaction
   ) throws(SQLError) -> Bool {
     let names = key.referencedColumns.map { parent.column($0).name }
     var bytes = ByteBuffer(capacity: 64)
     guard let (table, index) = try entry(of: key, names, values, into: &bytes) else { return false }
+    if !locksMissing,
+      try sqlErrors({ () throws(TransactionError) in unsafe try transaction.getLatest(bytes.bytes.buffer) == nil })
+    {
+      return false
+    }
     return try lockReferenced(table, index, bytes.bytes, transaction)
   }
 

@@ -171,9 +171,7 @@ extension SQLSession: StatementServices {
         lateTriggers.append(check)
         continue
       }
-      let (name, deferrable) = check.constraint
-      let isDeferred = deferrable && (constraintModes[name] ?? constraintModes[""] ?? check.isDeferred)
-      if isDeferred { deferredChecks.append(check) } else { now.append(check) }
+      if isDeferred(check) { deferredChecks.append(check) } else { now.append(check) }
     }
     guard !now.isEmpty else { return }
     try runChecks(now, transaction)

@@ -24,6 +24,9 @@ final class OwnedBytes: @unchecked Sendable {
   /// Valid until the next `assign`.
   @inline(__always) var bytes: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: memory, count: count) }
 
+  /// A copy.
+  var array: [UInt8] { unsafe Array(bytes) }
+
   /// Takes a copy of `bytes`, which may be a part of what it holds.
   @inline(__always)
   func assign(_ bytes: UnsafeRawBufferPointer) {

@@ -36,8 +36,7 @@ package final class TableBuilder {
   private var blockHashes = ByteWriter()
   private var keyHashes: [UInt64] = []
 
-  private let last = OwnedBytes()
-  private var lastKey: [UInt8] { unsafe Array(last.bytes) }
+  private let lastKey = OwnedBytes()
   private var lastVersion: UInt64 = 0
   /// Whether the filter of the current leaf has `lastKey`.
   private var isLastKeyInFilter = false
@@ -79,7 +78,7 @@ package final class TableBuilder {
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) throws(StorageError) {
     precondition(key.count <= WriteBatch.maximumKeySizeBytes && value.count <= WriteBatch.maximumValueSizeBytes)
-    let order = metadata.entryCount == 0 ? -1 : unsafe compareKeys(last.bytes, key)
+    let order = metadata.entryCount == 0 ? -1 : unsafe compareKeys(lastKey.bytes, key)
     guard order < 0 || (order == 0 && version.rawValue < lastVersion) else {
       // A compaction of tables that were made wrongly must not make more of them.
       throw .corruption(
@@ -176,12 +175,12 @@ package final class TableBuilder {
       }
     }
     if metadata.entryCount == 1 { metadata.lower = unsafe Array(key) }
-    if !isOlderVersion { unsafe last.assign(key) }
+    if !isOlderVersion { unsafe lastKey.assign(key) }
     lastVersion = version.rawValue
   }
 
   private func finishBounds() {
-    metadata.upper = lastKey
+    metadata.upper = lastKey.array
     guard let first = rangeDeletions.first, let last = rangeDeletions.last else { return }
     if metadata.entryCount == 0 {
       metadata.lower = first.start
@@ -210,21 +209,21 @@ package final class TableBuilder {
 
   /// Adds the waiting block to the leaf, under a separator that is shorter than its last key where that is possible.
   private func addToIndex(_ entry: IndexEntry, before key: UnsafeRawBufferPointer) throws(StorageError) {
-    let lastKey = lastKey
+    let last = lastKey.array
     // Who looks for what is between a large block and the next is sent past it: there nothing is shortened.
-    let separator = entry.isLarge ? nil : unsafe Self.separator(between: lastKey, and: key)
+    let separator = entry.isLarge ? nil : unsafe Self.separator(between: last, and: key)
     if let separator {
       addToLeaf(entry, separator, version: 0)
     } else {
-      addToLeaf(entry, lastKey, version: lastVersion)
+      addToLeaf(entry, last, version: lastVersion)
     }
     if leaf.estimatedSizeBytes >= options.indexBlockSizeBytes {
-      try finishLeaf(lastSeparator: separator ?? lastKey, version: separator == nil ? lastVersion : 0)
+      try finishLeaf(lastSeparator: separator ?? last, version: separator == nil ? lastVersion : 0)
     }
   }
 
   private func addLastToIndex(_ entry: IndexEntry) throws(StorageError) {
-    addToLeaf(entry, lastKey, version: lastVersion)
+    addToLeaf(entry, lastKey.array, version: lastVersion)
   }
 
   private func addToLeaf(_ entry: IndexEntry, _ separator: [UInt8], version: UInt64) {
@@ -243,7 +242,7 @@ package final class TableBuilder {
   private var leafMinimum = UInt64.max
   private var leafMaximum: UInt64 = 0
 
-  private func finishLeaf() throws(StorageError) { try finishLeaf(lastSeparator: lastKey, version: lastVersion) }
+  private func finishLeaf() throws(StorageError) { try finishLeaf(lastSeparator: lastKey.array, version: lastVersion) }
 
   private func finishLeaf(lastSeparator: [UInt8], version: UInt64) throws(StorageError) {
     block.removeAll()
