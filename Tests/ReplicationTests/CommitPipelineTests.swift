@@ -252,8 +252,7 @@ func logged(_ log: Log) throws -> [[UInt8]] {
   }
 
   /// Nobody asks for it and no time passes: its size alone has the log thread write it.
-  @Test(.timeLimit(.minutes(1)))
-  func aFullFrameIsWrittenThoughNobodyWaits() throws {
+  @Test func aFullFrameIsWrittenThoughNobodyWaits() throws {
     let disk = SimulatedDisk(seed: 1)
     let log = try Log.open("/db", disk: disk, options: smallLog())
     var options = CommitPipelineOptions()
@@ -262,7 +261,7 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: options) { _ in }
     let version = try pipeline.append(batch(1))
     try pipeline.commit(through: version, durable: false)
-    while log.state.last.version < version, !Task.isCancelled { sched_yield() }
+    for _ in 0..<60_000 where log.state.last.version < version { usleep(1000) }
     #expect(try logged(Log.open("/db", disk: disk.survivor(seed: 9), options: smallLog())) == [batch(1)])
     try pipeline.close()
     try log.close()
