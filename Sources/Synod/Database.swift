@@ -324,7 +324,9 @@ public final class Database: Sendable {
   @usableFromInline
   func lendValue(of key: [UInt8], _ body: (RawSpan) throws -> Void) throws {
     let isKnown = unsafe try withUserKey(key) { key in
-      unsafe try core.manager.readAlone(key) { unsafe try body($0.bytes) }
+      unsafe try Unmanaged.passUnretained(core.manager).withUncounted { manager in
+        unsafe try manager.readAlone(key) { unsafe try body($0.bytes) }
+      }
     }
     guard !isKnown, let value = try transaction(isReadOnly: true, { try $0.get(key) }) else { return }
     unsafe try value.withUnsafeBytes { unsafe try body($0.bytes) }

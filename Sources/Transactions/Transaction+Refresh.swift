@@ -1,5 +1,6 @@
 internal import Commits
 internal import Encoding
+internal import Platform
 package import Storage
 internal import Synchronization
 

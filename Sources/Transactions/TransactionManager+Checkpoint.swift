@@ -1,4 +1,5 @@
 package import Encoding
+internal import Platform
 internal import Synchronization
 
 extension TransactionManager {

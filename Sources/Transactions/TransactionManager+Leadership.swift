@@ -1,5 +1,6 @@
 package import Commits
 package import Encoding
+internal import Platform
 internal import Storage
 internal import Synchronization
 

@@ -1,3 +1,4 @@
+internal import Platform
 package import Storage
 
 // What system views and messages show of transactions: locks, failures, counts.

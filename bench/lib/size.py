@@ -17,14 +17,16 @@ TABLES = [
     "CREATE TABLE kinds (id int PRIMARY KEY)",
     f"INSERT INTO kinds SELECT generate_series(0, {KINDS - 1})",
     "CREATE TABLE big (id bigint PRIMARY KEY, kind int, amount bigint)",
-    "CREATE TABLE other (id bigint PRIMARY KEY, kind int REFERENCES kinds, amount bigint)",
+    "CREATE TABLE other (id bigint PRIMARY KEY, kind int, amount bigint)",
+    "CREATE TABLE referring (id bigint PRIMARY KEY, kind int REFERENCES kinds, amount bigint)",
 ]
-# In this order.
+# In this order, each with the part of the rows that it writes.
 STATEMENTS = {
-    "COPY": "\\copy big from pstdin csv",
-    "CREATE INDEX": "CREATE INDEX ON big (kind)",
-    "UPDATE": "UPDATE big SET amount = amount + 1",
-    "INSERT … SELECT, with a foreign key": "INSERT INTO other SELECT * FROM big",
+    "COPY": ("\\copy big from pstdin csv", 1),
+    "CREATE INDEX": ("CREATE INDEX ON big (kind)", 1),
+    "UPDATE": ("UPDATE big SET amount = amount + 1", 1),
+    "INSERT … SELECT": ("INSERT INTO other SELECT * FROM big", 1),
+    "a tenth of them, with a foreign key": ("INSERT INTO referring SELECT * FROM big WHERE id % 10 = 0", 10),
 }
 
 
@@ -88,7 +90,7 @@ def large(world, rows):
         server = world.start_synod("synod-large", ["--http", "off", "--memory", str(MEMORY_MEBIBYTES)])
         try:
             cases.psql(server, *TABLES)
-            figures = {name: transaction(server, statement, rows) for name, statement in STATEMENTS.items()}
+            figures = {name: transaction(server, statement, rows // part) for name, (statement, part) in STATEMENTS.items()}
             found = cases.psql(server, "\\pset tuples_only", "SELECT count(*) FROM other WHERE amount = id + 1")
             if int(found) != rows:
                 raise RuntimeError(f"{int(found)} of {rows} rows are what they should be")

@@ -1,5 +1,4 @@
 internal import Platform
-internal import Synchronization
 
 // Memory for cached blocks: pieces of large pages.
 //
@@ -60,12 +59,17 @@ package final class BlockMemory: @unchecked Sendable {
     var pieceCount = 0
   }
 
-  private let state = unsafe Mutex(State())
+  /// Every read that misses the cache comes here.
+  private let latch = Latch()
+  private var guarded = unsafe State()
+
+  @inline(__always)
+  private func withState<R>(_ body: (inout State) -> R) -> R { latch.withLock { unsafe body(&guarded) } }
 
   package init() {}
 
   deinit {
-    unsafe state.withLock { state in
+    unsafe withState { state in
       for place in unsafe state.regions.indices {
         let region = unsafe state.regions[place]
         for index in 0..<Self.chunksPerRegion {
@@ -79,18 +83,18 @@ package final class BlockMemory: @unchecked Sendable {
 
   /// Memory that pieces are cut from, whether they are in use or not.
   package var chunkCount: Int {
-    unsafe state.withLock { unsafe $0.regions.count * Self.chunksPerRegion - $0.unused.count }
+    unsafe withState { unsafe $0.regions.count * Self.chunksPerRegion - $0.unused.count }
   }
 
   /// Pieces that are in use.
-  package var pieceCount: Int { unsafe state.withLock { unsafe $0.pieceCount } }
+  package var pieceCount: Int { unsafe withState { unsafe $0.pieceCount } }
 
   /// Memory of at least `sizeBytes`, at a multiple of 128; nil for what is too long.
   package func take(_ sizeBytes: Int) -> UnsafeMutableRawPointer? {
     guard sizeBytes <= Self.largestSizeBytes else { return nil }
     let wanted = max(1, (sizeBytes + Self.unitSizeBytes - 1) / Self.unitSizeBytes)
     var isFirst = false
-    let address = unsafe state.withLock { state in
+    let address = unsafe withState { state in
       let piece = unsafe Self.find(wanted, &state) ?? addChunk(&state)
       unsafe Self.cut(piece, wanted, &state)
       unsafe isFirst = state.pieceCount == 0
@@ -106,7 +110,7 @@ package final class BlockMemory: @unchecked Sendable {
     let address = UInt(bitPattern: piece)
     let memory = unsafe head(chunk(of: piece)).pointee.memory
     let isLast = unsafe memory._withUnsafeGuaranteedRef { memory in
-      unsafe memory.state.withLock { state in
+      unsafe memory.withState { state in
         unsafe free(UnsafeMutableRawPointer(bitPattern: address).unsafelyUnwrapped, &state)
         unsafe state.pieceCount -= 1
         return unsafe state.pieceCount == 0

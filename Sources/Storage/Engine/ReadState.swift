@@ -41,10 +41,22 @@ final class ReadState: @unchecked Sendable {
   deinit { unsafe trees.deallocate() }
 }
 
-/// A stripe's own reference to a state.
-final class ReadStateHolder: Sendable {
+/// A stripe's own reference to a state, with what a pin takes of it: to ask the state would count references that all share.
+///
+/// `@unchecked Sendable`: immutable; the pointers are into the state, which it keeps.
+@safe
+final class ReadStateHolder: @unchecked Sendable {
   let state: ReadState
-  init(_ state: ReadState) { self.state = state }
+  fileprivate let trees: UnsafeMutableBufferPointer<MemtableTree>
+  fileprivate let tables: Unmanaged<TableSet>
+  fileprivate let hasStaged: Bool
+
+  init(_ state: ReadState) {
+    self.state = state
+    unsafe trees = state.trees
+    unsafe tables = .passUnretained(state.tables)
+    hasStaged = !state.staged.isEmpty
+  }
 }
 
 /// The current state, and how readers get it.
@@ -136,8 +148,8 @@ package struct ReadPin: ~Copyable, @unchecked Sendable {
     block.reset()
     self.holder = holder
     self.generation = generation
-    hasStaged = !holder.state.staged.isEmpty
-    unsafe tables = Unmanaged.passUnretained(holder.state.tables)
-    unsafe trees = holder.state.trees
+    hasStaged = holder.hasStaged
+    unsafe tables = holder.tables
+    unsafe trees = holder.trees
   }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 
 // What the lock table holds, for system views and messages.

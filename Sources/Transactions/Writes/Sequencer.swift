@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 
 // What the sequencer's latch guards: which versions are given out, and to whom; the certifier; the right of way.
 //

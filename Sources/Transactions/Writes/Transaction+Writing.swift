@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 internal import Storage
 
 // What a transaction writes: noted in its write set, under locks, until it commits.

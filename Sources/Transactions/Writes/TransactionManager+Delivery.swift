@@ -1,5 +1,6 @@
 package import Commits
 internal import Encoding
+internal import Platform
 package import Storage
 internal import Synchronization
 
