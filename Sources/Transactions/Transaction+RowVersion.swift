@@ -7,15 +7,8 @@ extension Transaction {
   package func rowVersion(of key: [UInt8]) throws(TransactionError) -> Version? {
     let snapshot = try snapshot
     if try !isUnchanged(key, since: snapshot) { return nil }
-    var newest: Version?
-    func look() throws(StorageError) {
-      newest = nil
-      unsafe try manager.engine.forEachVersion(in: KeyRange(key: key), after: .zero, upTo: snapshot) { _, version in
-        newest = max(newest ?? .zero, version)
-        return true
-      }
+    return unsafe try withBytes(key) { (key) throws(TransactionError) in
+      try reading { () throws(StorageError) in unsafe try manager.engine.version(of: key, at: snapshot) }
     }
-    do throws(StorageError) { try look() } catch { try readAgain(after: error, look) }
-    return newest
   }
 }

@@ -47,7 +47,9 @@ extension Engine {
     var builder = RangeDeletionBuilder()
     for deletions in memtable.rangeDeletions { builder.add(deletions) }
     var filter = FlushFilter(horizon, builder.build())
-    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache)
+    // What a large transaction has written says nothing of what will be read.
+    let isOfLoad = !waiting.staged.isEmpty || memtable.hasKey(beginningWith: unsafe StagedWrite.space)
+    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache && !isOfLoad)
     let tables: [TableMetadata]
     do throws(StorageError) {
       let staged = try waiting.staged.isEmpty ? nil : TakenWrites(waiting.staged, self)
@@ -55,9 +57,11 @@ extension Engine {
       cursor.seekToFirst()
       while cursor.isValid {
         if let staged { unsafe try staged.write(before: cursor.key, cursor.version, to: output) }
-        if unsafe filter.keeps(cursor.key, cursor.version) {
-          unsafe try output.add(cursor.key, cursor.version, cursor.kind, cursor.value)
+        guard unsafe filter.keeps(cursor.key, cursor.version) else {
+          cursor.leaveKey()
+          continue
         }
+        unsafe try output.add(cursor.key, cursor.version, cursor.kind, cursor.value)
         cursor.next()
       }
       try staged?.writeRest(to: output)
@@ -124,7 +128,7 @@ struct FlushFilter {
     probe = RangeDeletionProbe([deletions], horizon)
   }
 
-  /// Entries come in internal order.
+  /// Entries come in internal order. Behind one that is not kept, none of its key is.
   mutating func keeps(_ key: UnsafeRawBufferPointer, _ version: Version) -> Bool {
     if unsafe !hasKey || !lastKey.isEqual(key) {
       unsafe lastKey.assign(key)

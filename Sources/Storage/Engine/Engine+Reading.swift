@@ -53,6 +53,13 @@ extension Engine {
     }
   }
 
+  /// The version that last put or deleted `key` in the snapshot `at`; nil when none is known of.
+  package func version(of key: UnsafeRawBufferPointer, at snapshot: Version) throws(StorageError) -> Version? {
+    var pin = ReadPin()
+    pin.refresh(states)
+    return unsafe try pin.lastWrite(of: key, at: snapshot, takesStaged: pin.hasStaged)?.version
+  }
+
   /// A cursor over the keys of `range` that exist in the snapshot `at`; before the first until `next()`. The snapshot must
   /// be retained for as long as the cursor is used.
   package func makeCursor(
@@ -122,7 +129,7 @@ extension Engine {
       budget -= 1
       let version = cursor.version
       if version > after, version <= upTo, unsafe !body(cursor.key, version) { return false }
-      try cursor.next()
+      if version > after { try cursor.next() } else { try cursor.leaveKey() }
     }
     return true
   }

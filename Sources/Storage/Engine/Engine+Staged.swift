@@ -66,7 +66,7 @@ struct LastWrite {
 }
 
 extension ReadPin {
-  /// The newest write of `key` at or below `snapshot`, where memtables take in what is staged.
+  /// The newest write of `key` at or below `snapshot`. `takesStaged` is for states whose memtables take in what is staged.
   ///
   /// - Parameter first: the newest memtable that counts.
   mutating func lastWrite(

@@ -46,6 +46,10 @@ enum EngineSource: InternalCursor {
     }
   }
 
+  @inline(__always) mutating func leaveKey() throws(StorageError) {
+    if case .memtable(let cursor) = self { cursor.leaveKey() } else { try next() }
+  }
+
   @inline(__always) mutating func previous() throws(StorageError) {
     switch self {
     case .memtable(let cursor): cursor.previous()

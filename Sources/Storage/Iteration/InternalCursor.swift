@@ -34,6 +34,8 @@ package protocol InternalCursor {
   /// The last entry of a key smaller than `key`.
   mutating func seekBefore(_ key: UnsafeRawBufferPointer) throws(StorageError)
   mutating func next() throws(StorageError)
+  /// `next`, for who wants no older entries of the current key: passes those that cost nothing to pass.
+  mutating func leaveKey() throws(StorageError)
   mutating func previous() throws(StorageError)
   var isValid: Bool { get }
   var key: UnsafeRawBufferPointer { get }
@@ -58,6 +60,8 @@ package protocol InternalCursor {
 }
 
 extension InternalCursor {
+  @inline(__always) package mutating func leaveKey() throws(StorageError) { try next() }
+
   package mutating func giveBlocks(to batch: RowBatch) {}
 
   package mutating func collect(

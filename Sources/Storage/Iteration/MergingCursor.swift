@@ -106,15 +106,22 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
   // MARK: Moving
 
   @inline(__always)
-  package func next() throws(StorageError) {
+  package func next() throws(StorageError) { try step(leavesKey: false) }
+
+  @inline(__always)
+  package func leaveKey() throws(StorageError) { try step(leavesKey: true) }
+
+  @inline(__always)
+  private func step(leavesKey: Bool) throws(StorageError) {
     if unsafe !isForward { try turnForward() }
-    if count == 1 { return unsafe try sources[0].next() }
-    let source = unsafe heap[0].source
-    do throws(StorageError) { unsafe try sources[source].next() } catch {
+    let source = top
+    do throws(StorageError) {
+      if leavesKey { unsafe try sources[source].leaveKey() } else { unsafe try sources[source].next() }
+    } catch {
       unsafe heapCount = 0
       throw error
     }
-    replaceTop()
+    if count > 1 { replaceTop() }
   }
 
   @inline(__always)
@@ -178,7 +185,7 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
     for index in 0..<count { unsafe sources[index].giveBlocks(to: batch) }
   }
 
-  /// See `InternalCursor.collect`. Afterwards only `sourceKey` and `next` mean something.
+  /// See `InternalCursor.collect`. Afterwards only `sourceKey`, `next` and `leaveKey` mean something.
   package func collect(
     into batch: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) throws(StorageError) -> Bool {

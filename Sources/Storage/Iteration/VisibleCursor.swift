@@ -122,7 +122,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     switch unsafe state {
     case .onEntry:
       unsafe state = .ended
-      try base.next()
+      try base.leaveKey()
       try passOlderVersions()
     case .positioned: break
     case .ended: return false
@@ -164,7 +164,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         }
       }
       try passHidden()
-      try base.next()
+      try base.leaveKey()
       try passOlderVersions()
     }
     return false
@@ -200,7 +200,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         if base.isValid, unsafe lastKey.isEqual(base.key) { try base.next() }
         return
       }
-      try base.next()
+      try base.leaveKey()
     }
   }
 
@@ -237,7 +237,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     switch unsafe state {
     case .onEntry:
       unsafe state = .ended
-      try base.next()
+      try base.leaveKey()
       try passOlderVersions()
     case .positioned: break
     case .ended: return
@@ -255,7 +255,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         unsafe newer = 0
         settled = unsafe batch.count
         if batch.isFull { return unsafe state = .onEntry }
-        try base.next()
+        try base.leaveKey()
         try passOlderVersions()
       } else if unsafe newerInARow(base.sourceKey) {
         settled = unsafe batch.count

@@ -6,7 +6,8 @@ internal import Synchronization
 // The newest writes, in memory: a B+tree over an arena, with one writer and any number of readers that never wait for a
 // lock and never make the writer wait (`MemtableNode` has the protocol and the layout).
 //
-// 1. One thread writes. Entries are never changed or removed; the tree only grows.
+// 1. One thread writes. Entries are never changed or removed; the tree only grows. It has each key once, and older
+//    entries hang on the newest (`MemtableRecord`).
 // 2. All versions in a newer memtable are larger than all in an older one: memtables change between groups.
 // 3. Nodes except the last leaf and the last inner node of each level are at least half full, so that what a group
 //    needs can be bounded before its first entry is inserted.
@@ -35,6 +36,7 @@ package final class Memtable: @unchecked Sendable {
   @exclusivity(unchecked) private var keptLists: [RangeDeletionList] = []
   @exclusivity(unchecked) private var deletionSizeBytes = 0
   @exclusivity(unchecked) private var nodeSizeBytes = 0
+  @exclusivity(unchecked) private var keyCount = 0
 
   /// A memtable to be replaced at `sizeBytes`, with room for a group that needs `groupSizeBytes` (see `bound`) when it is
   /// empty. Its memory comes from `reserve` and goes back there, if there is one.
@@ -69,6 +71,13 @@ package final class Memtable: @unchecked Sendable {
   package var newestVersion: Version { unsafe tree.newestVersion }
   /// Whether it is time to replace it.
   package var isFull: Bool { usedBytes >= sizeBytes }
+
+  /// Whether it has an entry in the space of keys that begin with `byte`.
+  func hasKey(beginningWith byte: UInt8) -> Bool {
+    let cursor = MemtableCursor(self)
+    unsafe withUnsafeBytes(of: byte) { unsafe cursor.seek($0, .latest) }
+    return unsafe cursor.isValid && cursor.key.first == byte
+  }
 
   // MARK: Memory ahead of the writer
 
@@ -107,8 +116,8 @@ package final class Memtable: @unchecked Sendable {
     payloadSizeBytes + operations * (RecordLayout.headSizeBytes + 7)
   }
 
-  /// Half full nodes at worst (3): a leaf for 32 entries, an inner node for 32 leaves, twice for the levels above; and
-  /// what alignment costs.
+  /// Half full nodes at worst (3): a leaf for 32 keys, an inner node for 32 leaves, twice for the levels above; and
+  /// what alignment costs. The links of an entry whose key is there already take less than a key's share of that.
   private static func nodeBound(_ operations: Int) -> Int {
     operations / 32 * (NodeLayout.leafSizeBytes + 64) + operations / 1024 * 2 * (NodeLayout.innerSizeBytes + 64)
   }
@@ -116,25 +125,38 @@ package final class Memtable: @unchecked Sendable {
   /// Whether such a group can be inserted as a whole.
   package func hasRoom(operations: Int, payloadSizeBytes: Int) -> Bool {
     let records = Self.recordBound(operations, payloadSizeBytes)
-    let nodes = unsafe max(nodeSizeBytes, Self.nodeBound(count + operations)) - nodeSizeBytes
+    let nodes = unsafe max(nodeSizeBytes, Self.nodeBound(keyCount + operations)) - nodeSizeBytes
     return arena.usedBytes + records + nodes + Self.fixedSizeBytes / 2 <= arena.capacityBytes
   }
 
   // MARK: Writing
 
-  /// Inserts an entry. A (key, version) that is there already gets the new content.
+  /// Inserts an entry, which is not older than any of its key. A (key, version) that is there already gets the new content.
   package func insert(
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) {
-    let offset = arena.allocate(RecordLayout.headSizeBytes + key.count + value.count)
-    unsafe MemtableRecord.write(key, version, kind, value, at: arenaAddress(arena.base, offset))
-    let target = unsafe SeekTarget(
-      UnsafeRawBufferPointer(start: MemtableRecord(arena.base, offset).key.baseAddress, count: key.count), version)
     let space = unsafe arena.base.atomic64(TreeLayout.space(of: key))
     if unsafe version.rawValue > space.pointee.load(ordering: .relaxed) {
       unsafe space.pointee.store(version.rawValue, ordering: .releasing)
     }
-    unsafe insert(target, offset)
+    let target = unsafe SeekTarget(key)
+    let (leaf, index) = unsafe place(of: target)
+    let (count, head) = unsafe (leaf.count, target.head(leaf.skip))
+    if unsafe index < count && leaf.head(index) == head && MemtableRecord(arena.base, leaf.record(index)).hasKey(key) {
+      let newest = unsafe MemtableRecord(arena.base, leaf.record(index))
+      precondition(unsafe newest.version <= version, "versions of a key are inserted in their order")
+      let older = unsafe newest.version == version ? newest.older : leaf.record(index)
+      // Readers need not look again: both records are of the same key, and the new one leads to all that they may want.
+      unsafe leaf.setRecord(index, MemtableRecord.write(key, version, kind, value, older: older, into: arena))
+    } else {
+      let offset = unsafe MemtableRecord.write(key, version, kind, value, older: 0, into: arena)
+      if count < NodeLayout.capacity {
+        unsafe leaf.insertKey(at: index, head, offset)
+      } else {
+        unsafe insertIntoFullLeaf(target, offset)
+      }
+      unsafe keyCount &+= 1
+    }
     entries.store(entries.load(ordering: .relaxed) &+ 1, ordering: .relaxed)
     note(version)
   }
@@ -148,51 +170,37 @@ package final class Memtable: @unchecked Sendable {
     }
   }
 
-  private func insert(_ target: SeekTarget, _ offset: UInt32) {
-    if unsafe isRun && appends(target, offset, to: lastLeaf) { return }
+  /// The leaf where `target` belongs, and how many of its keys come before it.
+  @inline(__always)
+  private func place(of target: SeekTarget) -> (leaf: MemtableNode, index: Int) {
+    if unsafe isRun && isAtEnd(target, of: lastLeaf) { return unsafe (lastLeaf, lastLeaf.count) }
     if !(unsafe isRun && belongs(target, in: lastLeaf)) {
       let found = unsafe self.leaf(for: target)
       unsafe isRun = unsafe found.address == lastLeaf.address
       unsafe lastLeaf = unsafe found
     }
-    let leaf = unsafe lastLeaf
-    let count = unsafe leaf.count
-    let index = unsafe leaf.keys(before: target, orEqual: false, arena.base)
-    let head = unsafe target.head(leaf.skip)
-    if unsafe index < count && leaf.head(index) == head
-      && MemtableRecord(arena.base, leaf.record(index)).compareWhole(target) == 0
-    {
-      unsafe leaf.lock()
-      unsafe leaf.setRecord(index, offset)
-      unsafe leaf.unlock()
-      return
-    }
-    guard count < NodeLayout.capacity else {
-      unsafe insertIntoFullLeaf(target, offset)
-      return
-    }
-    unsafe leaf.insertKey(at: index, head, offset)
+    return unsafe (lastLeaf, lastLeaf.keys(before: target, orEqual: false, arena.base))
   }
 
-  /// Puts the entry behind the last of `leaf`, without a search, if that is its place and there is room: keys of a load ascend.
+  /// Whether the place of `target` is behind the last key of `leaf`, which takes no search: keys of a load ascend.
   @inline(__always)
-  private func appends(_ target: SeekTarget, _ offset: UInt32, to leaf: MemtableNode) -> Bool {
+  private func isAtEnd(_ target: SeekTarget, of leaf: MemtableNode) -> Bool {
     let count = unsafe leaf.count
-    guard count > 0, count < NodeLayout.capacity,
-      unsafe MemtableRecord(arena.base, leaf.record(count - 1)).compareWhole(target) < 0,
-      unsafe leaf.highFence == 0 || MemtableRecord(arena.base, leaf.highFence).compareWhole(target) > 0
-    else { return false }
-    unsafe leaf.insertKey(at: count, target.head(leaf.skip), offset)
-    return true
+    return unsafe count > 0 && order(leaf.record(count - 1), target) < 0
+      && (leaf.highFence == 0 || order(leaf.highFence, target) > 0)
   }
 
   /// Whether `target` lies between the fences of `leaf`.
   @inline(__always)
   private func belongs(_ target: SeekTarget, in leaf: MemtableNode) -> Bool {
-    let low = unsafe leaf.lowFence
-    if unsafe low != 0 && MemtableRecord(arena.base, low).compareWhole(target) > 0 { return false }
-    let high = unsafe leaf.highFence
-    return unsafe high == 0 || MemtableRecord(arena.base, high).compareWhole(target) > 0
+    unsafe (leaf.lowFence == 0 || order(leaf.lowFence, target) <= 0)
+      && (leaf.highFence == 0 || order(leaf.highFence, target) > 0)
+  }
+
+  /// The order of a record's key relative to `target`.
+  @inline(__always)
+  private func order(_ record: UInt32, _ target: SeekTarget) -> Int {
+    unsafe compareKeys(MemtableRecord(arena.base, record).key, target.key)
   }
 
   /// The leaf for `target`; for the writer, whom nobody disturbs.
@@ -410,16 +418,5 @@ extension MemtableNode {
       place -= 1
     }
     unsafe setChild(index, child)
-  }
-}
-
-extension MemtableRecord {
-  /// The order of this entry relative to `target`, knowing nothing yet.
-  @inline(__always)
-  fileprivate func compareWhole(_ target: SeekTarget) -> Int {
-    let order = unsafe compareKeys(key, target.key)
-    if order != 0 { return order }
-    let version = unsafe self.version
-    return unsafe version > target.version ? -1 : version < target.version ? 1 : 0
   }
 }

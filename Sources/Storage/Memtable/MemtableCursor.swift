@@ -8,7 +8,7 @@ internal import Synchronization
 package final class MemtableCursor: InternalCursor {
   private let memtable: Memtable
   private let tree: MemtableTree
-  /// The records of the current leaf, as they were when it was read.
+  /// The newest entries of the current leaf's keys, as they were when it was read.
   private let records: UnsafeMutablePointer<UInt32>
   @exclusivity(unchecked) private var count = 0
   @exclusivity(unchecked) private var index = 0
@@ -37,6 +37,12 @@ package final class MemtableCursor: InternalCursor {
   private func stand(at place: Int) {
     unsafe index = place
     unsafe current = MemtableRecord(tree.base, records[place])
+  }
+
+  @inline(__always)
+  private func standOnOldest(at place: Int) {
+    stand(at: place)
+    unsafe current = unsafe current.oldest(tree.base)
   }
 
   private func invalidate() {
@@ -77,11 +83,11 @@ package final class MemtableCursor: InternalCursor {
       guard unsafe lowFence != 0 else { return invalidate() }
       before = unsafe load(SeekTarget(MemtableRecord(tree.base, lowFence)), leftmost: true)
     }
-    stand(at: before - 1)
+    standOnOldest(at: before - 1)
   }
 
   package func seekToFirst() {
-    unsafe seek(notBefore: .before(UnsafeRawBufferPointer(start: nil, count: 0)))
+    unsafe seek(notBefore: SeekTarget(UnsafeRawBufferPointer(start: nil, count: 0)))
   }
 
   package func seekToLast() {
@@ -102,25 +108,39 @@ package final class MemtableCursor: InternalCursor {
       let last = unsafe count > 0 ? node.record(count - 1) : 0
       guard unsafe isWhole && node.isUnchanged(version) else { continue }
       guard last != 0 else { return invalidate() }
-      return unsafe seek(notBefore: SeekTarget(MemtableRecord(tree.base, last)))
+      unsafe seek(notBefore: SeekTarget(MemtableRecord(tree.base, last)))
+      return unsafe standOnOldest(at: index)
     }
   }
 
   package func seek(_ key: UnsafeRawBufferPointer, _ version: Version) {
-    unsafe seek(notBefore: SeekTarget(key, version))
+    unsafe seek(notBefore: SeekTarget(key))
+    guard isValid, unsafe current.version > version, unsafe current.hasKey(key) else { return }
+    unsafe current = unsafe current.oldest(newerThan: version, tree.base)
+    next()
   }
 
-  package func seekBefore(_ key: UnsafeRawBufferPointer) { unsafe seek(before: .before(key)) }
+  package func seekBefore(_ key: UnsafeRawBufferPointer) { unsafe seek(before: SeekTarget(key)) }
 
   @inline(__always)
   package func next() {
+    if unsafe current.hasOlder { return unsafe current = MemtableRecord(tree.base, current.older) }
+    leaveKey()
+  }
+
+  @inline(__always)
+  package func leaveKey() {
     if unsafe index &+ 1 < count { return unsafe stand(at: index &+ 1) }
     nextLeaf()
   }
 
   @inline(__always)
   package func previous() {
-    if unsafe index > 0 { return unsafe stand(at: index &- 1) }
+    let newest = unsafe MemtableRecord(tree.base, records[index])
+    if unsafe newest.address != current.address {
+      return unsafe current = newest.oldest(newerThan: current.version, tree.base)
+    }
+    if unsafe index > 0 { return unsafe standOnOldest(at: index &- 1) }
     previousLeaf()
   }
 
@@ -157,25 +177,17 @@ package final class MemtableCursor: InternalCursor {
     }
     var place = unsafe index
     var record = unsafe current
-    var isDecided = false
-    var hidden = 0
     while true {
-      if unsafe !isDecided && record.version <= snapshot {
-        isDecided = true
-        hidden = 0
-        if unsafe record.kind == .put { unsafe batch.add(record.key, record.value) }
-      } else {
-        hidden &+= 1
+      let shown = unsafe record.newest(atMost: snapshot, tree.base)
+      if let shown = unsafe shown, unsafe shown.kind == .put { unsafe batch.add(shown.key, shown.value) }
+      guard place &+ 1 < end, !batch.isFull else {
+        unsafe index = place
+        unsafe current = unsafe shown ?? record.oldest(tree.base)
+        return unsafe shown != nil
       }
-      guard place &+ 1 < end, hidden < collectPatience, !batch.isFull else { break }
       place &+= 1
-      let next = unsafe MemtableRecord(tree.base, records[place])
-      if unsafe isDecided && !next.hasSameKey(as: record) { isDecided = false }
-      unsafe record = unsafe next
+      unsafe record = MemtableRecord(tree.base, records[place])
     }
-    unsafe index = place
-    unsafe current = unsafe record
-    return isDecided
   }
 
   /// Loads the head of every record of the leaf: records lie in the order of their arrival, so each is a cache miss, and

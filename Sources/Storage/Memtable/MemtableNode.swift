@@ -11,15 +11,15 @@ internal import Synchronization
 //   8       4     count of keys, n ≤ 64
 //   12      4     level, 0 for a leaf (never changes)
 //   16      4     skip: how many first bytes all keys below have in common
-//   20      4     low fence: record of the smallest place that belongs here, 0 = no bound
-//   24      4     high fence: record of the smallest place that belongs to the right neighbour, 0 = no bound
+//   20      4     low fence: a record of the smallest key that belongs here, 0 = no bound
+//   24      4     high fence: a record of the smallest key that belongs to the right neighbour, 0 = no bound
 //   32      512   heads: for each key its eight bytes after the first `skip`, big endian, zero padded
-//   544     256   records: the entries (leaf) or separators (inner)
+//   544     256   records: the newest entry of each key (leaf), or separators (inner)
 //   800     264   children, n + 1 of them (inner only)
 //
-// 1. Keys are in internal order, and all lie in [low fence, high fence).
-// 2. The separator before a child is the child's low fence; in a leaf with a low fence the first entry *is* that record's
-//    (key, version), for entries are never removed.
+// 1. Keys ascend, and all lie in [low fence, high fence).
+// 2. The separator before a child is the child's low fence; in a leaf with a low fence the first key *is* that record's, for
+//    keys are never removed.
 // 3. Every slot below `count` holds a valid offset at any moment, also while the writer moves them: a reader may follow what it
 //    loads before it has validated it, and only then learns that it was elsewhere than it thought.
 //
@@ -183,7 +183,7 @@ struct MemtableNode {
     let head = unsafe target.head(skip)
     var low = unsafe headsBelow(head, count)
     guard low < count, unsafe self.head(low) == head else { return low }
-    // Equal heads: mostly one key, but a key that is written all the time fills whole nodes with its versions.
+    // Equal heads: mostly one key, but long keys may differ only further behind.
     var high = low &+ 1
     if unsafe high < count && self.head(high) == head {
       high = unsafe head == UInt64.max ? count : headsBelow(head &+ 1, count)

@@ -78,14 +78,13 @@ struct MemtableTree {
     return unsafe (node, version)
   }
 
-  /// The first entry at or after `target`, as its record's offset, or 0. O(log n).
+  /// The newest entry of the first key that is not before `target`, in the leaf where that belongs; or 0. O(log n).
   @inline(__always)
-  func firstRecord(notBefore target: SeekTarget) -> UInt32 {
+  private func record(near target: SeekTarget) -> UInt32 {
     while true {
       guard let (leaf, version) = unsafe descend(target, leftmost: false) else { continue }
       let index = unsafe leaf.keys(before: target, orEqual: false, base)
-      // Behind the last key of a leaf stands the first of the next, which is the high fence.
-      let record = unsafe index < leaf.count ? leaf.record(index) : leaf.highFence
+      let record = unsafe index < leaf.count ? leaf.record(index) : 0
       if unsafe leaf.isUnchanged(version) { return record }
     }
   }
@@ -96,10 +95,9 @@ struct MemtableTree {
     guard unsafe base.atomic64(TreeLayout.space(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue else {
       return nil
     }
-    let offset = unsafe firstRecord(notBefore: SeekTarget(key, snapshot))
+    let offset = unsafe record(near: SeekTarget(key))
     guard offset != 0 else { return nil }
     let record = unsafe MemtableRecord(base, offset)
-    guard unsafe record.keyCount == key.count, unsafe compareKeys(record.key, key) == 0 else { return nil }
-    return unsafe record
+    return unsafe record.hasKey(key) ? record.newest(atMost: snapshot, base) : nil
   }
 }

@@ -26,6 +26,20 @@ import Testing
     #expect((0..<batch.count).allSatisfy { Array(batch.value($0)) == [rows[$0]] })
   }
 
+  @Test(arguments: [StagedWrite.space, 50]) func onlyWhatIsNotStagedStaysInTheCache(_ space: UInt8) throws {
+    var options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
+    options.flushFillsCache = true
+    let driver = try EngineDriver(seed: 1, spread: 30, options: options)
+    defer { driver.engine.close() }
+    let key: [UInt8] = [space, 9, 60, 1]
+    try driver.engine.apply(1, 1, [[.put(key, [1])]])
+    driver.engine.publish(Version(1))
+    try driver.engine.flush()
+    driver.disk.crash()
+    let isRead = key.withUnsafeBytes { (try? driver.engine.get($0, at: Version(1), &driver.pin)) != nil }
+    #expect(isRead == (space != StagedWrite.space))
+  }
+
   /// Values that were read stay what they are until the batch is filled again, also where the sources take turns and no block
   /// stays in a cache.
   @Test func valuesStayWhereSourcesTakeTurns() throws {

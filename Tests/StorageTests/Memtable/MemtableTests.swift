@@ -117,6 +117,44 @@ import Testing
     #expect(!cursor.isValid)
   }
 
+  /// An entry that is written again within its version keeps what lies behind it, at every length of that.
+  @Test func newContentKeepsTheOlderEntries() throws {
+    var random = SeededRandomness(seed: 5)
+    let memtable = Memtable(sizeBytes: 1 << 20)
+    let entries = Self.makeEntries(.fewKeys, 4000, &random)
+    for entry in entries {
+      Self.insert(Entry(key: entry.key, version: entry.version, value: [9, 9]), memtable)
+      Self.insert(entry, memtable)
+    }
+    try seekAnywhere(MemtableCursor(memtable), entries.sorted(by: <), &random)
+  }
+
+  /// Both ways by which a scan passes over versions, from the present and from the past.
+  @Test(arguments: [KeyKind.fewKeys, .awkward]) func showsEachKeyAsItWas(_ kind: KeyKind) {
+    let seed: UInt64 = 17
+    var random = SeededRandomness(seed: seed)
+    let memtable = Memtable(sizeBytes: 1 << 20)
+    let entries = Self.makeEntries(kind, 4000, &random)
+    for entry in entries { Self.insert(entry, memtable) }
+    let (cursor, batch) = (MemtableCursor(memtable), RowBatch())
+    for snapshot in [0, 1, 4000] + (0..<20).map({ _ in random.below(4000) }) {
+      let newest = Dictionary(entries.prefix(snapshot).map { ($0.key, $0) }) { $1 }
+      let expected = newest.values.sorted(by: <).compactMap { entry in entry.value.map { [entry.key, $0] } }
+      var found: [[[UInt8]]] = []
+      cursor.seekToFirst()
+      while cursor.isValid {
+        batch.begin(random.below(100) + 1, withKeys: true)
+        let isDecided = cursor.collect(into: batch, before: nil, at: Version(UInt64(snapshot)))
+        found += (0..<batch.count).map { [Array(batch.key($0)), Array(batch.value($0))] }
+        let key = Array(cursor.key)
+        #expect(isDecided == (newest[key] != nil))
+        if isDecided { cursor.leaveKey() } else { cursor.next() }
+        #expect(!cursor.isValid || precedes(key, Array(cursor.key)))
+      }
+      #expect(found == expected, "seed \(seed), snapshot \(snapshot)")
+    }
+  }
+
   /// Whatever `hasRoom` admits must fit: the arena traps otherwise.
   @Test(arguments: KeyKind.allCases) func admissionIsSafe(_ kind: KeyKind) {
     var random = SeededRandomness(seed: 3)
