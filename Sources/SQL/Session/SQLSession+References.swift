@@ -93,11 +93,25 @@ extension SQLSession {
     let condition = key.columns.enumerated().map { "\(SQLWriter.quoted(child.column($1).name)) = $\($0 + 1)" }
     let text = "SELECT 1 FROM \(try rows(of: child)) WHERE \(condition.joined(separator: " AND ")) LIMIT 1"
     guard try runReference(text, values, key, child) > 0 else { return }
+    if transaction.isolation == .repeatableRead { try refuseVanishedRow(parent, key, values, transaction) }
     throw SQLError(
       .foreignKeyViolation,
       "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"",
       detail: "Key \(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
       schema: catalog.schema(table.schema)?.name, table: table.name, constraint: key.name)
+  }
+
+  /// The referenced row is gone. While the snapshot shows it, that is a conflict with who took it away, and no violation.
+  private func refuseVanishedRow(
+    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
+  ) throws(SQLError) {
+    var bytes = ByteBuffer(capacity: 64)
+    let names = key.referencedColumns.map { parent.column($0).name }
+    guard try entry(of: key, names, values, into: &bytes) != nil else { return }
+    let entry = unsafe Array(bytes.bytes.buffer)
+    try sqlErrors { () throws(TransactionError) in
+      if try transaction.get(entry) != nil { try transaction.needNewerSnapshot(for: entry) }
+    }
   }
 
   /// Locks the row that the values refer to; returns whether it is there.
