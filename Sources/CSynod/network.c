@@ -272,6 +272,10 @@ void synod_socket_buffers(int descriptor, int receive_bytes, int send_bytes) {
   if (send_bytes > 0) setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &send_bytes, sizeof send_bytes);
 }
 
+void synod_socket_limit_unsent(int descriptor, int bytes) {
+  setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+}
+
 void synod_socket_reset_on_close(int descriptor) {
   struct linger now = {.l_onoff = 1, .l_linger = 0};
   setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &now, sizeof now);

@@ -33,9 +33,14 @@ extension CommitPipeline {
   package func readDelivered(
     after version: Version, _ body: (ChosenGroup, UInt64) -> Bool
   ) throws(CommitError) {
-    try log.readGroups(after: version, through: Slot(durable.load(ordering: .acquiring)), body)
+    let end = Slot(durable.load(ordering: .acquiring))
+    if lastGroup.read(after: version, through: end, body) { return }
+    try log.readGroups(after: version, through: end, body)
   }
-  package func keepDelivered(after version: Version?) { log.keep(afterVersion: version) }
+  package func keepDelivered(after version: Version?) {
+    log.keep(afterVersion: version)
+    lastGroup.isWanted.store(version != nil, ordering: .relaxed)
+  }
   package var oldestDelivered: Version { log.base.version }
   package var keptSizeBytes: UInt64 { log.keptSizeBytes }
 }
@@ -46,9 +51,13 @@ extension ReplicatedLog {
   ) throws(CommitError) {
     let end = Slot(applied.load(ordering: .acquiring))
     try waitUntilDurable(end)
+    if lastGroup.read(after: version, through: end, body) { return }
     try log.readGroups(after: version, through: end, body)
   }
-  package func keepDelivered(after version: Version?) { log.keep(afterVersion: version) }
+  package func keepDelivered(after version: Version?) {
+    log.keep(afterVersion: version)
+    lastGroup.isWanted.store(version != nil, ordering: .relaxed)
+  }
   package var oldestDelivered: Version { log.base.version }
   package var keptSizeBytes: UInt64 { log.keptSizeBytes }
 }

@@ -119,6 +119,33 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     return text + [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: extra)
   }
 
+  /// The last group comes from memory where it is kept for followers: they are told the same, and nothing that is not durable.
+  @Test(arguments: [true, false]) func followersReadWhatIsDurable(_ isKept: Bool) throws {
+    let log = try Log.open("/db", disk: SimulatedDisk(seed: 1), options: smallLog())
+    let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: withoutThread()) { _ in }
+    if isKept { pipeline.keepDelivered(after: .zero) }
+    var all: [[UInt8]] = []
+    var durable = 0
+    for round in 0..<12 {
+      for index in 0...round % 3 {
+        all.append(batch(round * 10 + index))
+        try pipeline.append(all[all.count - 1])
+      }
+      let isDurable = round % 4 != 2
+      let before = durable
+      try pipeline.commit(through: Version(UInt64(all.count)), durable: isDurable)
+      if isDurable { durable = all.count }
+      for after in [0, before, all.count - 1 - round % 3] {
+        let read = Deliveries()
+        try pipeline.readDelivered(after: Version(UInt64(after))) { group, time in
+          read.deliver(group)
+          return time > 0
+        }
+        #expect(read.batches(from: UInt64(after + 1)) == Array(all[after..<durable]), "round \(round), after \(after)")
+      }
+    }
+  }
+
   @Test func groupsAreDeliveredInOrderAndSurvive() throws {
     let disk = SimulatedDisk(seed: 1)
     let deliveries = Deliveries()

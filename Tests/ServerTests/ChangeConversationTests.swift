@@ -52,7 +52,8 @@ import Testing
 
     // Nothing was confirmed: all of it comes again. Then it is.
     client.stream.later = [status(1 << 40), copyDone]
-    #expect(letters(try client.query(start)) == letters(all))
+    // The note in the slot is a commit, and the client hears that the log was read through it.
+    #expect(letters(try client.query(start)) == letters(all) + "k")
     client.stream.later = [status(0), copyDone]
     #expect(letters(try client.query(start)) == "k")
     #expect(try client.query("DROP_REPLICATION_SLOT \"s\"").first == "done DROP_REPLICATION_SLOT")
@@ -84,6 +85,38 @@ import Testing
     #expect(pieces.split(separator: "E").dropLast().allSatisfy { $0.first == "S" })
     #expect(
       try client.query(start + "proto_version '1', streaming 'on')").first?.hasPrefix("error ERROR 0A000") == true)
+  }
+
+  /// What trickles in would pile up in the server's memory for as long as the client stays.
+  @Test(arguments: [true, false]) func nothingIsWrittenForWhoTakesNothing(_ isFull: Bool) throws {
+    let server = try TestServer()
+    let (client, writer) = (try server.client(["replication": "database"]), try server.client())
+    _ = try client.query("CREATE TABLE t (id serial PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t")
+    _ = try client.query("CREATE_REPLICATION_SLOT \"s\" LOGICAL pgoutput (SNAPSHOT 'nothing')")
+    let insert = { _ = try? writer.query("INSERT INTO t DEFAULT VALUES") }
+    insert()
+    client.stream.isFull = isFull
+    client.stream.whileWaiting = insert
+    client.stream.later = [status(0), status(0), status(0), copyDone]
+    let told = try client.query("START_REPLICATION SLOT s LOGICAL 0/0 (proto_version '1', publication_names 'p')")
+    #expect(letters(told) == (isFull ? "BRIC" : "BRICBICBICBIC"))
+    #expect(told.last == "ready I")
+  }
+
+  @Test func onlyDenseCommitsAreSentTogether() {
+    var (pace, now) = (ChangePace(), 1 << 40 as UInt64)
+    func isDense(after count: Int, microseconds: UInt64) -> Bool {
+      now += microseconds * 1000
+      pace.note(transactions: count, at: now)
+      return pace.isDense
+    }
+    #expect((0..<1000).allSatisfy { _ in !isDense(after: 1, microseconds: 1100) })
+    // A burst.
+    #expect((0..<15).allSatisfy { _ in !isDense(after: 1, microseconds: 10) })
+    #expect((0..<5).map { _ in isDense(after: 1, microseconds: 10) }.last == true)
+    let rest = ChangePace.restNanoseconds / 1000
+    #expect((0..<100).allSatisfy { _ in isDense(after: 1000, microseconds: rest) })
+    #expect(!isDense(after: 0, microseconds: rest))
   }
 
   @Test func whatCannotBeIsRefusedByName() throws {

@@ -69,6 +69,8 @@ void synod_socket_no_delay(int descriptor);
 void synod_socket_keep_alive(int descriptor, int idle, int interval, int count);
 /// Kernel buffers, for tests that want them small; 0 leaves one as it is.
 void synod_socket_buffers(int descriptor, int receive_bytes, int send_bytes);
+/// The kernel takes no more while so many bytes wait that the peer has no room for. Only TCP does.
+void synod_socket_limit_unsent(int descriptor, int bytes);
 /// close() sends a reset and drops what is unsent.
 void synod_socket_reset_on_close(int descriptor);
 

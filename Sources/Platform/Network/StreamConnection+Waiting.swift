@@ -8,6 +8,7 @@ extension StreamConnection {
   /// (the data of a COPY). They are given to the handler's `received`, and the peer's end to `inputEnded`, within this
   /// call. They come into the same memory as those of an enclosing `received`, whose bytes are no longer valid.
   ///
+  /// - Parameter timeoutNanoseconds: 0 takes what is there.
   /// - Returns: false where no more will come; true where bytes came or the time was up.
   package func waitForBytes(timeoutNanoseconds: UInt64 = .max) -> Bool {
     guard phase == .open, !hasInputEnded else { return false }
@@ -20,9 +21,11 @@ extension StreamConnection {
       let deadline = synod_boot_nanoseconds().addingReportingOverflow(timeoutNanoseconds)
       while phase == .open && !hasInputEnded && !abortRequested.load(ordering: .acquiring) {
         let now = synod_boot_nanoseconds()
-        if !deadline.overflow && now >= deadline.partialValue { return true }
-        let left = deadline.overflow ? -1 : Int64(clamping: deadline.partialValue - now)
-        guard synod_wait_for(descriptor, Int32(POLLIN), left) > 0 else { continue }
+        let left = deadline.overflow ? -1 : Int64(clamping: max(deadline.partialValue, now) - now)
+        guard synod_wait_for(descriptor, Int32(POLLIN), left) > 0 else {
+          if left == 0 { return true }
+          continue
+        }
         canRead = true
         read(thread)
         // What TLS holds back is no byte yet, and one look more is cheap.

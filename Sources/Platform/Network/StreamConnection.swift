@@ -135,6 +135,9 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   package func pauseReading() { isPaused = true }
   package func resumeReading() { isPaused = false }
 
+  /// Keeps the kernel from taking megabytes for a peer that does not read.
+  package func limitKernelBacklog(to sizeBytes: Int32) { synod_socket_limit_unsent(descriptor, sizeBytes) }
+
   /// Closes when everything sent has been handed to the kernel. Nothing is received any more.
   package func close() {
     guard phase == .open || phase == .connecting else { return }

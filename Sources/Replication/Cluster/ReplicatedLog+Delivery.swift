@@ -165,10 +165,11 @@ extension ReplicatedLog {
       do throws(CommitError) {
         unsafe try record.withPayload(&scratch) { (payload) throws(CommitError) in
           guard let machine else { throw .failed("the database is closed") }
-          unsafe try machine.deliver(
-            ChosenGroup(
-              slot: record.header.slot, firstVersion: record.header.firstVersion,
-              transactionCount: Int(record.header.transactionCount), time: record.header.leaderTime, payload: payload))
+          let group = unsafe ChosenGroup(
+            slot: record.header.slot, firstVersion: record.header.firstVersion,
+            transactionCount: Int(record.header.transactionCount), time: record.header.leaderTime, payload: payload)
+          lastGroup.note(group)
+          try machine.deliver(group)
         }
         return true
       } catch {

@@ -18,6 +18,9 @@ package final class ChangeFeed: Sendable {
   private let manager: TransactionManager
   private static let stepSizeBytes = 1 << 20
   private static let recentSizeBytes = 16 << 20
+  /// About what a transaction takes in memory beside its keys and values.
+  private static let overheadSizeBytes = 256
+  private static let greatestSharedCount = 1024
 
   init(_ manager: TransactionManager, _ catalogs: CatalogCache) {
     self.manager = manager
@@ -32,7 +35,9 @@ package final class ChangeFeed: Sendable {
       if let first = state.recent.first?.version, let last = state.recent.last?.version,
         first.rawValue <= version.rawValue + 1, version < last
       {
-        return state.recent[Int(version.rawValue + 1 - first.rawValue)...]
+        // A copy: while somebody holds a part of `recent` itself, whoever adds to it copies it all.
+        let rest = state.recent[Int(version.rawValue + 1 - first.rawValue)...]
+        return rest.prefix(Self.greatestSharedCount).map { $0 }[...]
       }
       return try read(after: version, &state)
     }
@@ -44,6 +49,7 @@ package final class ChangeFeed: Sendable {
     guard version >= manager.oldestReadable else { throw tooOld(version) }
     var found: [ChangedTransaction] = []
     var sizes: [Int] = []
+    var sizeBytes = 0
     var problem: SQLError?
     do throws(TransactionError) {
       try manager.readLog(after: version) { group, time in
@@ -57,13 +63,14 @@ package final class ChangeFeed: Sendable {
             let at = group.firstVersion.advanced(by: UInt64(number))
             guard at > version, at <= visible else { continue }
             found.append(unsafe try state.decoder.transaction(batch, version: at, time: time))
-            sizes.append(batch.count)
+            sizes.append(batch.count + Self.overheadSizeBytes)
+            sizeBytes += batch.count + Self.overheadSizeBytes
           }
         } catch {
           problem = error
           return false
         }
-        return sizes.reduce(0, +) < Self.stepSizeBytes
+        return sizeBytes < Self.stepSizeBytes
       }
     } catch {
       guard case .log(.failed) = error else { throw SQLError(error) }
@@ -109,8 +116,10 @@ package final class ChangeFeed: Sendable {
     if found.contains(where: { $0.batchSizeBytes > Self.recentSizeBytes }) {
       return (state.recent, state.sizes, state.sizeBytes) = ([], [], 0)
     }
+    guard state.sizeBytes > Self.recentSizeBytes else { return }
+    // A quarter at once: each time all that stay are moved.
     var dropped = 0
-    while state.sizeBytes > Self.recentSizeBytes, dropped < state.recent.count - found.count {
+    while state.sizeBytes > Self.recentSizeBytes / 4 * 3, dropped < state.recent.count - found.count {
       state.sizeBytes -= state.sizes[dropped]
       dropped += 1
     }

@@ -15,8 +15,10 @@ internal import Wire
 //
 // 1. What the client has flushed is noted in the slot once a second at most, and when it stops. That note is a commit itself,
 //    of which no note is made.
-// 2. A commit wakes the stream; what the client says is heard within `patienceNanoseconds`.
+// 2. A commit wakes the stream; what the client says is heard within `streamPatienceNanoseconds`. While commits are dense it
+//    looks for them now and then instead (`ChangePace`).
 // 3. Only the node that leads streams: when leadership moves the client is turned away, and goes on at the next leader.
+// 4. Nothing is read or written for a client that has no room for it: a slow one costs what it takes, and holds no memory.
 
 extension Connection {
   /// Whether the client may follow the changes here.
@@ -114,6 +116,7 @@ extension Connection {
     let given = try ChangeOptions(slot.plugin, options.map { ($0.name, $0.value) })
     let writer = ChangeWriter(slot.plugin, given, services.sql, session.textFormat)
     var changes = ChangeStream(slot, from: position, writer, session: session.id)
+    stream.limitBacklog(to: Int32(Self.sendSizeBytes))
     wire.beginCopyBoth()
     flush()
     // Leadership moves without waiting for it.
@@ -133,10 +136,11 @@ extension Connection {
   private var isLeading: Bool { services.sql.manager.leads && services.cluster?.admitsWork ?? true }
 
   private func run(_ changes: inout ChangeStream) throws(SQLError) {
-    let (slots, published) = (services.sql.slots, services.sql.manager.published)
+    let published = services.sql.manager.published
+    var pace = ChangePace()
     while true {
       try checkStream()
-      let seen = published.count
+      let (seen, visible) = (published.count, services.sql.manager.visibleVersion)
       let batch = try services.sql.changes.transactions(after: changes.place)
       for transaction in batch {
         try changes.begin(transaction)
@@ -144,21 +148,38 @@ extension Connection {
           let goesOn = try changes.write(transaction, into: &wire.output)
           if goesOn { changes.keepAlive(into: &wire.output) }
           if goesOn || wire.output.count >= Self.sendSizeBytes {
-            try flushResult()
-            guard try hear(&changes) else { return }
+            guard try exchange(&changes) else { return }
           }
           guard goesOn else { break }
           try checkStream()
         }
       }
-      if batch.isEmpty { changes.keepAlive(into: &wire.output) }
-      flush()
-      guard try hear(&changes) else { return }
-      try changes.save(in: slots, isLast: false)
-      slots.note(changes.follower, session: session.id)
-      if batch.isEmpty {
+      let isAtEnd = batch.isEmpty || changes.place >= visible
+      if isAtEnd { changes.keepAlive(into: &wire.output) }
+      guard try exchange(&changes) else { return }
+      pace.note(transactions: batch.count, at: LinuxClock().bootNanoseconds)
+      guard isAtEnd else { continue }
+      if pace.isDense {
+        guard try hear(&changes, within: ChangePace.restNanoseconds) else { return }
+      } else {
         EventLoop.blocking { published.wait(since: seen, timeoutNanoseconds: Self.streamPatienceNanoseconds) }
       }
+    }
+  }
+
+  /// Sends all that was written, however long the client takes, and notes what it says meanwhile; false where it has ended the
+  /// stream.
+  private func exchange(_ changes: inout ChangeStream) throws(SQLError) -> Bool {
+    flush()
+    while true {
+      guard try hear(&changes, within: 0) else { return false }
+      try changes.save(in: services.sql.slots, isLast: false)
+      services.sql.slots.note(changes.follower, session: session.id)
+      guard stream.unsentSizeBytes > 0 else { return true }
+      guard stream.awaitRoom(limit: 0, timeoutNanoseconds: Self.streamPatienceNanoseconds) else {
+        throw Self.clientIsGone
+      }
+      try checkStream()
     }
   }
 
@@ -175,11 +196,10 @@ extension Connection {
   }
 
   private static let streamPatienceNanoseconds: UInt64 = 20_000_000
-  private static let glanceNanoseconds: UInt64 = 50_000
 
   /// Takes what the client has said; false where it has ended the stream.
-  private func hear(_ changes: inout ChangeStream) throws(SQLError) -> Bool {
-    if !stream.awaitBytes(timeoutNanoseconds: Self.glanceNanoseconds) { throw Self.clientIsGone }
+  private func hear(_ changes: inout ChangeStream, within nanoseconds: UInt64) throws(SQLError) -> Bool {
+    if !stream.awaitBytes(timeoutNanoseconds: nanoseconds) { throw Self.clientIsGone }
     while true {
       switch wire.next() {
       case .copyData(let slice): changes.hear(wire.input.buffer.array(of: slice))

@@ -16,6 +16,8 @@ package protocol ConnectionStream: AnyObject, Sendable {
   /// Blocks, while others go on, until bytes came, which `received` was given, or the time has passed. False: no more
   /// will come.
   func awaitBytes(timeoutNanoseconds: UInt64) -> Bool
+  /// What the peer has no room for stays unsent here, but for about so much.
+  func limitBacklog(to sizeBytes: Int32)
   /// Whether bytes that come are handed over, or left to the peer.
   func setReading(_ isReading: Bool)
   /// What follows is TLS, and `received` was its beginning. `received` is then given plain bytes, after `secured`.

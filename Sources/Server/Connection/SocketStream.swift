@@ -46,6 +46,8 @@ final class SocketStream: ConnectionStream, StreamHandler, @unchecked Sendable {
 
   func awaitBytes(timeoutNanoseconds: UInt64) -> Bool { socket.waitForBytes(timeoutNanoseconds: timeoutNanoseconds) }
 
+  func limitBacklog(to sizeBytes: Int32) { socket.limitKernelBacklog(to: sizeBytes) }
+
   func setReading(_ isReading: Bool) { isReading ? socket.resumeReading() : socket.pauseReading() }
 
   func startTLS(received: [UInt8]) {

@@ -19,6 +19,10 @@ final class FakeStream: ConnectionStream, @unchecked Sendable {
   private(set) var isReading = true
   /// Given when the connection waits for bytes in the middle of a statement.
   var later: [[UInt8]] = []
+  /// Called each time that it waits so.
+  var whileWaiting: () -> Void = {}
+  /// The client takes nothing: what was sent counts as unsent.
+  var isFull = false
 
   func send(_ bytes: inout WireBuffer) {
     sent += bytes.array
@@ -28,14 +32,16 @@ final class FakeStream: ConnectionStream, @unchecked Sendable {
     defer { sent = [] }
     return sent
   }
-  var unsentSizeBytes: Int { 0 }
+  var unsentSizeBytes: Int { isFull ? sent.count : 0 }
   func awaitRoom(limit: Int, timeoutNanoseconds: UInt64) -> Bool { true }
   func awaitBytes(timeoutNanoseconds: UInt64) -> Bool {
     guard !later.isEmpty else { return false }
+    whileWaiting()
     let bytes = later.removeFirst()
     connection.received(bytes.span.bytes)
     return true
   }
+  func limitBacklog(to sizeBytes: Int32) {}
   func setReading(_ isReading: Bool) { self.isReading = isReading }
   var certificateHash: [UInt8]? { nil }
   var applicationProtocol: String { "" }
