@@ -300,11 +300,13 @@ struct ServeCommand: ParsableCommand {
     logger.notice("no role has a password yet: nobody can come in where one is asked for", metadata: ["set": "\(how)"])
   }
 
+  private var loopCount: Int { max(1, threads ?? ProcessInfo.processInfo.activeProcessorCount) }
+
   private func serverOptions() throws -> Server.Options {
     let places = try (listen.isEmpty ? ["127.0.0.1:7432"] : listen).enumerated().map { index, text in
       Self.kept(try Self.address(text, defaultPort: 7432), "listen", index)
     }
-    var options = Server.Options(listen: places, loops: max(1, threads ?? ProcessInfo.processInfo.activeProcessorCount))
+    var options = Server.Options(listen: places, loops: loopCount)
     options.serving.authentication =
       auth.flatMap(ServingOptions.Authentication.init(rawValue:)) ?? options.serving.authentication
     options.serving.maximumConnections = maxConnections
@@ -392,7 +394,10 @@ struct ServeCommand: ParsableCommand {
         .init("leader") { standing.cluster?.leaderFailure() },
       ],
       metrics: { metrics.text() })
-    return try HTTPServer(host: place.host, port: Int(place.port), tls: tls, service: services) { path, query in
+    // A call of etcd's takes as much of this port's threads as of the sessions'.
+    return try HTTPServer(
+      host: place.host, port: Int(place.port), tls: tls, service: services, threads: etcd ? loopCount : 1
+    ) { path, query in
       if standing.server == nil, ["/primary", "/replica", "/read-only"].contains(path) {
         return HTTPAnswer(503, "the node starts\n")
       }

@@ -15,7 +15,8 @@ import Testing
     init(_ change: (inout ServingOptions) -> Void = { _ in }) throws {
       running = try RunningServer(change)
       gateway.start(running.server)
-      http = try HTTPServer(host: "127.0.0.1", port: 0, service: gateway) { path, _ in HTTPAnswer(200, path) }
+      http = try HTTPServer(host: "127.0.0.1", port: 0, service: gateway, threads: 2) { path, _ in HTTPAnswer(200, path)
+      }
       client = try CallingClient(port: http.port)
     }
 
@@ -203,6 +204,43 @@ import Testing
     var (count, chunk) = (0, [UInt8](repeating: 0, count: 1 << 20))
     while case let size = recv(silent, &chunk, chunk.count, 0), size > 0 { count += size }
     #expect(count < 12 * long.utf8.count * 4 / 3)
+  }
+
+  /// More than may wait for a client: from the past for one watch, and of one transaction after the other for many.
+  @Test(arguments: [1, 20]) func whoFallsBehindMissesNothing(_ watches: Int) async throws {
+    let etcd = try Gateway()
+    let method = "etcdserverpb.Watch/Watch"
+    let call = try await etcd.client.begin(method)
+    func next() async throws -> [String: Any] {
+      try Gateway.object(try Gateway.text(try #require(await call.next()), method))
+    }
+    func watch(from start: Int) async throws {
+      for _ in 0..<watches {
+        call.send(try Gateway.request(method, #"{"create_request":{"key":"Yg==","start_revision":"\#(start)"}}"#))
+        #expect(try await next()["created"] != nil)
+      }
+    }
+    let start = try await etcd.put("begin", "")
+    if watches > 1 { try await watch(from: start) }
+    let long = String(repeating: "long", count: 100_000 / watches)
+    var revisions: [Int] = []
+    for _ in 0..<45 { revisions.append(try await etcd.put("b", long)) }
+    if watches == 1 {
+      // More than is read at once.
+      for _ in 0..<300 { revisions.append(try await etcd.put("b", "")) }
+      try await watch(from: start)
+    }
+    revisions.append(try await etcd.put("b", "short"))
+    call.send(try Gateway.request(method, #"{"progress_request":{}}"#))
+    var heard: [String: [Int]] = [:]
+    // What is said of progress comes behind all of it.
+    while case let told = try await next(), let events = told["events"] as? [[String: Any]] {
+      heard["\(told["watch_id"] ?? 0)", default: []] += events.compactMap {
+        Int(($0["kv"] as? [String: Any])?["mod_revision"] as? String ?? "")
+      }
+    }
+    #expect(Array(heard.values) == Array(repeating: revisions, count: watches))
+    call.leave()
   }
 
   @Test func leasesAreKeptAliveInOneCall() async throws {

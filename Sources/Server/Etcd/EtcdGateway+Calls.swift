@@ -24,11 +24,11 @@ extension EtcdGateway: GRPCService {
       case "watch": try await watch(call, login, parts)
       case "election/observe":
         let asked = try EtcdMessage(method.request, protobuf: try await only(call))
-        try await observe(asked, login, parts, until: { call.output.isOver }) { call.output.send($0.protobuf) }
+        try await observe(asked, login, parts, until: { call.output.isOver }) { call.send($0) }
       case "lease/keepalive":
         while let message = try await call.next() {
           let asked = try EtcdMessage(method.request, protobuf: message)
-          call.output.send(try await answer(method, asked, login, parts, request).protobuf)
+          call.send(try await answer(method, asked, login, parts, request))
         }
       default:
         let asked = try EtcdMessage(method.request, protobuf: try await only(call))
@@ -63,7 +63,7 @@ extension EtcdGateway: GRPCService {
         watch.tell(watch.after, [("canceled", .bool(true))])
       } else if asked.has("progress_request") {
         let now = try await ask(login, parts, isRepeatable: true) { session in try await EtcdKeys(session).revision() }
-        await parts.hub.settle(at: now) { Self.tell(call, parts.node, $0, []) }
+        await parts.hub.settle(call, at: now) { Self.tell(call, parts.node, $0, []) }
       }
     }
     await call.departure()
@@ -82,7 +82,7 @@ extension EtcdGateway: GRPCService {
       if wish.bytes("key").isEmpty, let key = wish.type.field("key") { wish.set(key, .bytes([0])) }
       let id = wish.integer("watch_id") == 0 ? free : wish.integer("watch_id")
       guard watches[id] == nil else { throw EtcdError.invalid("there is a watch of the number \(id)") }
-      let watch = try EtcdWatch(wish, id: id, parts.node) { call.output.send($0.protobuf) }
+      let watch = try EtcdWatch(wish, id: id, parts.node, for: call)
       return try await follow(watch, login, parts) ? watch : nil
     } catch {
       let error = EtcdError(error)
@@ -97,6 +97,10 @@ extension EtcdGateway: GRPCService {
   /// Tells something that is no single watch's.
   private static func tell(_ call: GRPCCall, _ node: EtcdNode, _ revision: Int64, _ fields: Fields) {
     let about: Fields = [("header", node.header(revision)), ("watch_id", .integer(-1))]
-    call.output.send(EtcdMessage(.watchResponse, about + fields).protobuf)
+    call.send(EtcdMessage(.watchResponse, about + fields))
   }
+}
+
+extension GRPCCall {
+  fileprivate func send(_ message: EtcdMessage) { send(GRPCMessage(message.protobuf)) }
 }

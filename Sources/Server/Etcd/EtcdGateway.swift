@@ -10,7 +10,7 @@ internal import Wire
 //   call, request ─▶ EtcdMethod: its messages ─▶ EtcdMessage ─▶ answer ─▶ EtcdMessage ─▶ protobuf, JSON
 //
 //   kv        range, put, deleterange, txn                    EtcdOperations.swift
-//   watch     one answer after the other                      EtcdWatches.swift
+//   watch     one answer after the other                      EtcdHub.swift
 //   lease     grant, revoke, keepalive, timetolive, leases    EtcdLeases.swift
 //   lock      lock, unlock        election  campaign, proclaim, leader, observe, resign        EtcdLocks.swift
 //   members, status                                           EtcdNode.swift
@@ -273,19 +273,18 @@ package final class EtcdGateway: HTTPService {
     _ method: EtcdMethod, _ request: HTTPRequest, _ login: ConsoleLogins.Login, _ parts: Parts
   ) throws(EtcdError) -> HTTPAnswer {
     let stream = HTTPStream()
-    let tell: @Sendable (EtcdMessage) -> Void = { stream.send(JSONValue.object([("result", $0.json)]).json + "\n") }
     let work: @Sendable () async throws -> Void
     if method.path == "watch" {
       var asked = try EtcdMessage(.watchCreation, json: request.body)
       if let wish = try EtcdMessage(method.request, json: request.body).message("create_request") { asked = wish }
-      let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, send: tell)
+      let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, for: stream)
       work = {
         guard try await self.follow(watch, login, parts) else { return stream.end() }
         stream.whenGone { parts.hub.remove(watch) }
       }
     } else {
       let asked = try EtcdMessage(method.request, json: request.body)
-      work = { try await self.observe(asked, login, parts, until: { stream.isOver }, tell) }
+      work = { try await self.observe(asked, login, parts, until: { stream.isOver }) { stream.tell($0) } }
     }
     let task = Task(executorPreference: executor) {
       do { try await work() } catch {

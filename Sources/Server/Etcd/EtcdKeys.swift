@@ -1,4 +1,5 @@
 internal import Platform
+internal import Synchronization
 internal import Wire
 
 // The key-value store: what etcd's KV service does, in SQL, over tables that anybody can read:
@@ -104,11 +105,13 @@ struct EtcdKeys {
     """
 
   /// One that no other transaction has, and that is greater than those of long ago: the time in microseconds, and ten bits of
-  /// chance. Who has the same all the same is refused, and tries again.
+  /// a count that begins by chance. Who has the same all the same is refused, and tries again.
   private static func transactionNumber() -> Int64 {
-    let chance = SystemRandomness.bytes(2).reduce(0) { $0 << 8 | Int64($1) } & 0x3FF
-    return Int64(truncatingIfNeeded: LinuxClock().wallNanoseconds / 1000) << 10 | chance
+    let count = transactionCount.wrappingAdd(1, ordering: .relaxed).newValue
+    return Int64(truncatingIfNeeded: LinuxClock().wallNanoseconds / 1000) << 10 | count & 0x3FF
   }
+
+  private static let transactionCount = Atomic(SystemRandomness.bytes(2).reduce(0) { $0 << 8 | Int64($1) })
 
   /// Tells the version that is read.
   static let snapshot = EtcdStatement("SELECT synod_snapshot_version()")

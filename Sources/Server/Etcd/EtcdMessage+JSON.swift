@@ -6,8 +6,7 @@ internal import Wire
 
 extension EtcdMessage {
   package var json: JSONValue {
-    let all = (beginning?.message.fields ?? []) + fields
-    return .object(all.filter { !$0.value.isZero }.map { name, value in (name, json(name, value)) })
+    .object(fields.filter { !$0.value.isZero }.map { name, value in (name, json(name, value)) })
   }
 
   private func json(_ name: String, _ value: Value) -> JSONValue {

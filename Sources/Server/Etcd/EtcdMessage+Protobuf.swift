@@ -9,14 +9,12 @@
 extension EtcdMessage {
   package var protobuf: [UInt8] {
     var output: [UInt8] = []
-    output.reserveCapacity((beginning?.protobuf.count ?? 64) + 16)
+    output.reserveCapacity(80)
     write(to: &output)
     return output
   }
 
   private func write(to output: inout [UInt8]) {
-    // Messages behind each other are one with the fields of both.
-    if let beginning { output += beginning.protobuf }
     for (name, value) in fields where !value.isZero {
       guard let number = type.number(of: name) else { continue }
       if case .list(let values) = value {

@@ -30,8 +30,6 @@ package struct EtcdMessage: Sendable {
 
   let type: EtcdMessageType
   private(set) var fields: [(name: String, value: Value)]
-  /// What many are told alike, to which the fields are added.
-  private(set) var beginning: EtcdPrepared?
 
   package init(_ type: EtcdMessageType, _ fields: [(String, Value?)] = []) {
     self.type = type
@@ -39,10 +37,10 @@ package struct EtcdMessage: Sendable {
     assert(self.fields.allSatisfy { type.field($0.name) != nil }, "\(type.name) has no such field: \(fields)")
   }
 
-  /// These fields behind those of a message of the same type that was prepared.
-  func following(_ beginning: EtcdPrepared) -> EtcdMessage {
+  /// With the fields of another message of its type, none of which it has.
+  func adding(_ other: EtcdMessage) -> EtcdMessage {
     var whole = self
-    whole.beginning = beginning
+    whole.fields += other.fields
     return whole
   }
 

@@ -19,8 +19,10 @@ package final class GRPCCall: Sendable {
 
   /// The path is `/SERVICE/METHOD`.
   package let request: HTTPRequest
-  /// The messages for the client.
-  package let output = PieceStream<[UInt8]>()
+  /// What was given to `send`.
+  package let output = PieceStream<GRPCMessage>()
+  /// The bytes of that which the client has not taken.
+  let backlog = Atomic(0)
   private let input = Mutex(Input())
   private let goOn: @Sendable () -> Void
 
@@ -55,6 +57,24 @@ package final class GRPCCall: Sendable {
         }
         if isThere { continuation.resume() }
       }
+    }
+  }
+
+  /// Tells the client a message.
+  package func send(_ message: GRPCMessage) {
+    backlog.add(message.framedSizeBytes, ordering: .relaxed)
+    output.send(message)
+  }
+
+  /// Who sends more now risks that the call is cut off.
+  var isCongested: Bool { backlog.load(ordering: .relaxed) > 4 << 20 }
+
+  /// Returns when the client has taken most of what was sent, or has gone.
+  func ease() async {
+    var milliseconds = 1
+    while backlog.load(ordering: .relaxed) > 1 << 20, !output.isOver {
+      guard (try? await Task.sleep(for: .milliseconds(milliseconds))) != nil else { return }
+      milliseconds = min(milliseconds + 1, 100)
     }
   }
 

@@ -8,7 +8,7 @@
 /// Takes messages out of the bytes that a client sends.
 struct GRPCFrames {
   static let greatestMessageSizeBytes = 2 << 20
-  private static let prefixSizeBytes = 5
+  fileprivate static let prefixSizeBytes = 5
 
   private var bytes: [UInt8] = []
   private var start = 0
@@ -43,5 +43,23 @@ struct GRPCFrames {
     let begin = start + Self.prefixSizeBytes
     start = begin + length
     return Array(bytes[begin..<start])
+  }
+}
+
+/// A message for a client, in two parts: the first may be told to many, and is not copied for each before it is framed.
+package struct GRPCMessage: Sendable {
+  private let first: [UInt8]
+  private let second: [UInt8]
+
+  package init(_ first: [UInt8], _ second: [UInt8] = []) { (self.first, self.second) = (first, second) }
+
+  var framedSizeBytes: Int { GRPCFrames.prefixSizeBytes + first.count + second.count }
+
+  func frame(into bytes: inout [UInt8]) {
+    let length = UInt32(first.count + second.count)
+    bytes.append(0)
+    unsafe withUnsafeBytes(of: length.bigEndian) { unsafe bytes.append(contentsOf: $0) }
+    bytes.append(contentsOf: first)
+    bytes.append(contentsOf: second)
   }
 }

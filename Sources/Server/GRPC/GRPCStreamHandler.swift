@@ -23,9 +23,6 @@ final class GRPCStreamHandler: ChannelDuplexHandler, RemovableChannelHandler {
   private var hasSentHead = false
   /// The status is sent, or nobody waits for it.
   private var isOver = false
-  private var willFlush = false
-  /// Messages that go out together: ten thousand watches of a call have an event each.
-  private var pending = ByteBuffer()
   /// Bytes that the client has not taken.
   private var unsentSizeBytes = 0
 
@@ -88,70 +85,54 @@ final class GRPCStreamHandler: ChannelDuplexHandler, RemovableChannelHandler {
     let mail = Mail()
     call.output.begin { message in
       guard let message, mail.add(message) else { return }
-      loop.execute {
-        let (handler, context) = held.value
-        for message in mail.take() { handler.write(message, context) }
-      }
+      loop.execute { held.value.0.send(mail.take(), held.value.1) }
     }
     task = Task(executorPreference: executor) {
       let status = await service.answer(call)
       // The loop may have ended with the client's connection.
       guard !call.output.isOver else { return }
+      // Messages that were sent are on their way to the loop, and the status comes behind them.
+      if status.answer != nil, loop.inEventLoop { return held.value.0.finish(status, held.value.1) }
       loop.execute { held.value.0.finish(status, held.value.1) }
     }
   }
 
   // MARK: To the client
 
-  private func write(_ message: [UInt8], _ context: ChannelHandlerContext) {
+  private func send(_ frames: [UInt8], _ context: ChannelHandlerContext) {
     guard !isOver else { return }
-    // One that is longer than all that may wait goes when nothing does.
-    guard unsentSizeBytes == 0 || unsentSizeBytes + message.count <= PieceStream<[UInt8]>.greatestUnsentSizeBytes else {
+    // What is longer than all that may wait goes when nothing does.
+    guard unsentSizeBytes == 0 || unsentSizeBytes + frames.count <= HTTPStream.greatestUnsentSizeBytes else {
       return context.close(promise: nil)
     }
-    append(message, context)
-    flushSoon(context)
+    let (count, handler) = (frames.count, NIOLoopBound(self, eventLoop: context.eventLoop))
+    let sent = context.eventLoop.makePromise(of: Void.self)
+    unsentSizeBytes += count
+    sent.futureResult.whenComplete { [call] _ in
+      handler.value.unsentSizeBytes -= count
+      call?.backlog.subtract(count, ordering: .relaxed)
+    }
+    write(frames, context, promise: sent)
+    context.flush()
   }
 
-  private func append(_ message: [UInt8], _ context: ChannelHandlerContext) {
+  private func write(_ frames: [UInt8], _ context: ChannelHandlerContext, promise: EventLoopPromise<Void>?) {
     if !hasSentHead {
       hasSentHead = true
       context.write(wrapOutboundOut(.headers(.init(headers: Self.head))), promise: nil)
     }
-    // As GRPCFrames.swift tells.
-    let before = pending.readableBytes
-    pending.writeMultipleIntegers(0 as UInt8, UInt32(message.count))
-    pending.writeBytes(message)
-    unsentSizeBytes += pending.readableBytes - before
-  }
-
-  private func writePending(_ context: ChannelHandlerContext) {
-    guard pending.readableBytes > 0 else { return }
-    let (buffer, handler) = (pending, NIOLoopBound(self, eventLoop: context.eventLoop))
-    pending = ByteBuffer()
-    context.write(wrapOutboundOut(.data(.init(data: .byteBuffer(buffer))))).whenComplete { _ in
-      handler.value.unsentSizeBytes -= buffer.readableBytes
-    }
-  }
-
-  /// With what others have written until then.
-  private func flushSoon(_ context: ChannelHandlerContext) {
-    guard !willFlush else { return }
-    willFlush = true
-    let held = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-    context.eventLoop.execute {
-      held.value.0.willFlush = false
-      held.value.0.writePending(held.value.1)
-      held.value.1.flush()
-    }
+    context.write(wrapOutboundOut(.data(.init(data: .byteBuffer(ByteBuffer(bytes: frames))))), promise: promise)
   }
 
   private func finish(_ status: GRPCStatus, _ context: ChannelHandlerContext) {
     guard !isOver else { return }
     // What is left to say goes out with the status, in one write.
-    if let message = status.answer { append(message, context) }
+    if let message = status.answer {
+      var frames: [UInt8] = []
+      GRPCMessage(message).frame(into: &frames)
+      write(frames, context, promise: nil)
+    }
     leave()
-    writePending(context)
     var headers = hasSentHead ? [:] : Self.head
     headers.add(name: "grpc-status", value: String(status.code))
     if !status.message.isEmpty { headers.add(name: "grpc-message", value: status.field) }
@@ -171,22 +152,24 @@ final class GRPCStreamHandler: ChannelDuplexHandler, RemovableChannelHandler {
   }
 }
 
-/// Messages on their way to the loop, which is woken once for all that have come until then.
+/// Messages on their way to the loop, which is woken once for all that have come until then, and sends them together: ten thousand
+/// watches of a call have an event each.
 private final class Mail: Sendable {
-  private let messages = Mutex<[[UInt8]]>([])
+  private let frames = Mutex<[UInt8]>([])
 
   /// Returns whether it is the first.
-  func add(_ message: [UInt8]) -> Bool {
-    messages.withLock { messages in
-      messages.append(message)
-      return messages.count == 1
+  func add(_ message: GRPCMessage) -> Bool {
+    frames.withLock { frames in
+      let isFirst = frames.isEmpty
+      message.frame(into: &frames)
+      return isFirst
     }
   }
 
-  func take() -> [[UInt8]] {
-    messages.withLock { messages in
-      defer { messages = [] }
-      return messages
+  func take() -> [UInt8] {
+    frames.withLock { frames in
+      defer { frames = [] }
+      return frames
     }
   }
 }

@@ -97,7 +97,7 @@ package struct HTTPServices: HTTPService {
   ) -> (@Sendable () -> Void)? { list.first { $0.serves(request.path) }?.answer(request, done) }
 }
 
-/// Health, metrics and the console over HTTP: small requests, one thread. Load balancers ask for a path's health by GET, HEAD
+/// Health, metrics and the console over HTTP: small requests. Load balancers ask for a path's health by GET, HEAD
 /// or OPTIONS (HAProxy by the last unless told otherwise), so all answer with the same status; nothing else is served beside
 /// the paths of `service`. Who begins with HTTP/2 gets it (HTTP2Connection.swift), and there gRPC as well.
 ///
@@ -106,23 +106,24 @@ package struct HTTPServices: HTTPService {
 package final class HTTPServer: Sendable {
   private let group: MultiThreadedEventLoopGroup
   private let channel: any Channel
-  private let executor: LoopExecutor
+  private let executors: [ObjectIdentifier: LoopExecutor]
 
   /// Where it listens.
   package let port: Int
   package let host: String
 
   /// `answer` gets path and query (`/readyz`, `verbose`). It must not block for long. With `tls` the port speaks it to those who
-  /// begin with it.
+  /// begin with it. Each connection is served by one of `threads`.
   package init(
-    host: String, port: Int, tls: TLSContext? = nil, service: (any HTTPService)? = nil,
+    host: String, port: Int, tls: TLSContext? = nil, service: (any HTTPService)? = nil, threads: Int = 1,
     answer: @escaping @Sendable (_ path: String, _ query: String) -> HTTPAnswer
   ) throws {
-    group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
     let counter = HTTPConnectionCounter()
-    let executor = LoopExecutor(group.next())
-    self.executor = executor
-    service?.run(on: executor)
+    let executors = Dictionary(
+      uniqueKeysWithValues: group.makeIterator().map { (ObjectIdentifier($0), LoopExecutor($0)) })
+    self.executors = executors
+    if let executor = executors[ObjectIdentifier(group.next())] { service?.run(on: executor) }
     do {
       channel = try ServerBootstrap(group: group)
         .serverChannelOption(.backlog, value: 64)
@@ -132,6 +133,9 @@ package final class HTTPServer: Sendable {
             try channel.pipeline.syncOperations.addHandler(IdleStateHandler(allTimeout: .seconds(30)))
             let security = tls.map { HTTPSecurity($0) }
             if let security { try channel.pipeline.syncOperations.addHandler(security) }
+            guard let executor = executors[ObjectIdentifier(channel.eventLoop)] else {
+              preconditionFailure("a connection is on a loop of the group")
+            }
             let choice = HTTPVersionChoice(answer, service, security, counter, executor)
             try channel.pipeline.syncOperations.addHandler(choice)
           }
@@ -149,7 +153,7 @@ package final class HTTPServer: Sendable {
 
   package func stop() {
     try? channel.close().wait()
-    executor.stop()
+    for executor in executors.values { executor.stop() }
     try? group.syncShutdownGracefully()
   }
 }

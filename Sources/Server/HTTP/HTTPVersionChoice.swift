@@ -1,11 +1,11 @@
 internal import NIOCore
 internal import NIOHTTP1
+internal import Synchronization
 
-/// How many connections are open; touched by the one loop only.
-final class HTTPConnectionCounter: @unchecked Sendable {
-  // `@unchecked`: one loop, one thread.
+/// How many connections are open.
+final class HTTPConnectionCounter: Sendable {
   static let greatest = 1024
-  var open = 0
+  let open = Atomic(0)
 }
 
 /// The first who reads: HTTP/2 for those who begin with its greeting, and HTTP/1.1 for everybody else.
@@ -35,9 +35,9 @@ final class HTTPVersionChoice: ChannelInboundHandler, RemovableChannelHandler {
   }
 
   func channelActive(context: ChannelHandlerContext) {
-    counter.open += 1
-    context.channel.closeFuture.whenComplete { [counter] _ in counter.open -= 1 }
-    if counter.open > HTTPConnectionCounter.greatest { context.close(promise: nil) }
+    let open = counter.open.add(1, ordering: .relaxed).newValue
+    context.channel.closeFuture.whenComplete { [counter] _ in counter.open.subtract(1, ordering: .relaxed) }
+    if open > HTTPConnectionCounter.greatest { context.close(promise: nil) }
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
