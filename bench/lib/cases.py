@@ -256,7 +256,8 @@ def growing(world, system, rows, phase, seconds=None):
         command = [
             "db_bench", f"--benchmarks={name}", f"--db={directory}", f"--threads={clients}", f"--num={rows}", "--key_size=16",
             "--value_size=100", "--histogram=1", "--compression_type=lz4", "--bloom_bits=10", "--cache_size=268435456",
-            f"--seed={SEED}"]
+            # With one seed, a reader would ask for the keys that were just overwritten, in their order.
+            f"--seed={SEED + (1000 if phase == 'write' else 0)}"]
         if phase == "load":
             command += ["--batch_size=1000"]
         else:
@@ -318,8 +319,20 @@ def present(world, system, rows):
         loaded(world, system, rows)
 
 
+def read_through(directory):
+    """Brings the files of a directory into the system's page cache, as far as they fit."""
+    buffer = bytearray(1 << 20)
+    for folder, _, names in os.walk(directory):
+        for name in names:
+            with open(os.path.join(folder, name), "rb", buffering=0) as file:
+                while file.readinto(buffer):
+                    pass
+
+
 def grown(world, system, rows):
     present(world, system, rows)
+    # The system may have let go of pages that nobody asked for, and a short run would measure the disk that brings them back.
+    read_through(os.path.join(world.work, f"growth-{system}-{rows}"))
     # Once for the caches.
     growing(world, system, rows, "read", world.options.seconds / 2)
     figures, _ = growing(world, system, rows, "read", world.options.seconds)
