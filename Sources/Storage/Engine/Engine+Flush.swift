@@ -47,9 +47,9 @@ extension Engine {
     var builder = RangeDeletionBuilder()
     for deletions in memtable.rangeDeletions { builder.add(deletions) }
     var filter = FlushFilter(horizon, builder.build())
-    // What a large transaction has written says nothing of what will be read.
-    let isOfLoad = !waiting.staged.isEmpty || memtable.hasKey(beginningWith: unsafe StagedWrite.space)
-    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache && !isOfLoad)
+    // What is staged is read once, by the flush that takes it in; the rows that come of it are read by queries.
+    let isStaging = waiting.staged.isEmpty && memtable.hasKey(beginningWith: unsafe StagedWrite.space)
+    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache && !isStaging)
     let tables: [TableMetadata]
     do throws(StorageError) {
       let staged = try waiting.staged.isEmpty ? nil : TakenWrites(waiting.staged, self)
