@@ -3,7 +3,7 @@ internal import Encoding
 internal import Synchronization
 
 /// A copy of the group that was delivered last, while anybody has a place in the changes. Who is woken by a commit asks for just
-/// that one, and the log's files are read past the page cache: from the device, which takes as long as the commit did.
+/// that one, and the log's files are read past the page cache: it would wait for the device.
 final class LastGroup: Sendable {
   private struct Copy {
     var slot = Slot(0)

@@ -1,6 +1,6 @@
 /// Tells a stream of changes whether commits are so dense that it had better send many together.
 ///
-/// To be woken, and to wake the client, costs ten times what a small transaction's messages do. Each transaction counts as a
+/// To be woken, and to wake the client, costs more than a small transaction's messages do. Each transaction counts as a
 /// millisecond, which time takes away again: fewer than a thousand a second, and short bursts, are sent at once.
 package struct ChangePace {
   /// How long a stream waits for more while commits are dense.

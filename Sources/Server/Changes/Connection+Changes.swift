@@ -18,7 +18,7 @@ internal import Wire
 // 2. A commit wakes the stream; what the client says is heard within `streamPatienceNanoseconds`. While commits are dense it
 //    looks for them now and then instead (`ChangePace`).
 // 3. Only the node that leads streams: when leadership moves the client is turned away, and goes on at the next leader.
-// 4. Nothing is read or written for a client that has no room for it: a slow one costs what it takes, and holds no memory.
+// 4. Nothing is read or written for a client that has no room for it: a slow one costs what it takes, and holds one batch at most.
 
 extension Connection {
   /// Whether the client may follow the changes here.

@@ -91,7 +91,7 @@ final class GRPCStreamHandler: ChannelDuplexHandler, RemovableChannelHandler {
       let status = await service.answer(call)
       // The loop may have ended with the client's connection.
       guard !call.output.isOver else { return }
-      // Messages that were sent are on their way to the loop, and the status comes behind them.
+      // A call with one answer has sent nothing else. Of others the status has to queue behind the messages.
       if status.answer != nil, loop.inEventLoop { return held.value.0.finish(status, held.value.1) }
       loop.execute { held.value.0.finish(status, held.value.1) }
     }
