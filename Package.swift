@@ -50,6 +50,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
     .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+    // For the tests' client of gRPC, which shares no code with the server.
     .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
@@ -64,6 +65,7 @@ let package = Package(
     .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     .systemLibrary(name: "COpenSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CEdit", pkgConfig: "libedit", providers: [.apt(["libedit-dev"])]),
+    .systemLibrary(name: "CHTTP2", pkgConfig: "libnghttp2", providers: [.apt(["libnghttp2-dev"])]),
     // synod.h, which programs in C include.
     .systemLibrary(name: "CInterface"),
 
@@ -109,12 +111,10 @@ let package = Package(
     .target(
       name: "Server",
       dependencies: [
-        "CConsole", "Platform", "Encoding", "Wire", "Transactions", "Syntax", "Values", "SQL", "Synod",
+        "CConsole", "CHTTP2", "Platform", "Encoding", "Wire", "Transactions", "Syntax", "Values", "SQL", "Synod",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "NIOHTTP1", package: "swift-nio"),
-        .product(name: "NIOHPACK", package: "swift-nio-http2"),
-        .product(name: "NIOHTTP2", package: "swift-nio-http2"),
         .product(name: "Logging", package: "swift-log"),
         .product(name: "CoreMetrics", package: "swift-metrics"),
         .product(name: "Metrics", package: "swift-metrics"),
@@ -163,7 +163,7 @@ let package = Package(
       name: "PaxosTests", dependencies: ["Paxos", "Simulation"], exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
       name: "WireTests", dependencies: ["Wire", "Platform", "TestSupport"], exclude: ["Scripts"], swiftSettings: tests),
-    .testTarget(name: "PlatformTests", dependencies: ["Platform"], swiftSettings: tests),
+    .testTarget(name: "PlatformTests", dependencies: ["Platform", "TestSupport"], swiftSettings: tests),
     .testTarget(name: "LogTests", dependencies: ["Log", "Platform", "Encoding", "Simulation"], swiftSettings: tests),
     .testTarget(
       name: "ReplicationTests",
@@ -175,7 +175,7 @@ let package = Package(
       name: "TransactionsTests",
       dependencies: ["Transactions", "Commits", "Storage", "Platform", "Encoding", "Simulation"],
       exclude: ["Scripts"], swiftSettings: tests),
-    .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: tests),
+    .target(name: "TestSupport", dependencies: ["Platform"], path: "Tests/TestSupport", swiftSettings: tests),
     .target(
       name: "ValueSamples", dependencies: ["TestSupport", "Values"], path: "Tests/ValueSamples", swiftSettings: tests),
     .testTarget(

@@ -394,9 +394,8 @@ struct ServeCommand: ParsableCommand {
         .init("leader") { standing.cluster?.leaderFailure() },
       ],
       metrics: { metrics.text() })
-    // A call of etcd's takes as much of this port's threads as of the sessions'.
     return try HTTPServer(
-      host: place.host, port: Int(place.port), tls: tls, service: services, threads: etcd ? loopCount : 1
+      host: place.host, port: Int(place.port), tls: tls, service: services
     ) { path, query in
       if standing.server == nil, ["/primary", "/replica", "/read-only"].contains(path) {
         return HTTPAnswer(503, "the node starts\n")

@@ -48,7 +48,9 @@ enum House {
       "SQL",
     ],
     "CLibrary": ["CInterface", "Syntax", "Values", "SQL", "Synod"],
-    "Server": ["CConsole", "Platform", "Encoding", "Wire", "Transactions", "Syntax", "Values", "SQL", "Synod"],
+    "Server": [
+      "CConsole", "CHTTP2", "Platform", "Encoding", "Wire", "Transactions", "Syntax", "Values", "SQL", "Synod",
+    ],
     "Shell": ["Platform", "Syntax", "Values", "Synod", "Wire", "CEdit", "COpenSSL"],
     "Subscriptions": ["Platform", "Syntax", "Values", "SQL", "Synod", "Shell"],
     "Simulation": ["Encoding", "Platform", "Paxos", "Log"],
@@ -63,7 +65,7 @@ enum House {
   static let packages: [String: Set<String>] = [
     "SQL": ["OrderedCollections"],
     "Simulation": ["Foundation", "FoundationEssentials"],
-    "Server": ["NIOCore", "NIOPosix", "NIOHTTP1", "NIOHPACK", "NIOHTTP2", "Logging", "CoreMetrics", "Metrics"],
+    "Server": ["NIOCore", "NIOPosix", "NIOHTTP1", "Logging", "CoreMetrics", "Metrics"],
     "Shell": ["Dispatch", "Foundation", "FoundationEssentials"],
     "Synod": ["Foundation", "FoundationEssentials"],
     "Laboratory": ["ArgumentParser", "Foundation", "FoundationEssentials", "Histogram"],
@@ -83,7 +85,7 @@ enum House {
   @Test func everyModuleIsListed() throws {
     let folders = try FileManager.default.contentsOfDirectory(atPath: House.root.appendingPathComponent("Sources").path)
     #expect(
-      Set(folders).subtracting(["CSynod", "CHeap", "CConsole", "CLZ4", "COpenSSL", "CEdit", "CInterface"])
+      Set(folders).subtracting(["CSynod", "CHeap", "CConsole", "CLZ4", "COpenSSL", "CEdit", "CHTTP2", "CInterface"])
         == Set(Self.allowed.keys))
   }
 }

@@ -2,6 +2,7 @@ import Foundation
 import Platform
 import Server
 import Synod
+import TestSupport
 import Testing
 
 /// etcd's API by gRPC, over a socket.
@@ -15,7 +16,7 @@ import Testing
     init(_ change: (inout ServingOptions) -> Void = { _ in }) throws {
       running = try RunningServer(change)
       gateway.start(running.server)
-      http = try HTTPServer(host: "127.0.0.1", port: 0, service: gateway, threads: 2) { path, _ in HTTPAnswer(200, path)
+      http = try HTTPServer(host: "127.0.0.1", port: 0, service: gateway) { path, _ in HTTPAnswer(200, path)
       }
       client = try CallingClient(port: http.port)
     }
@@ -81,6 +82,12 @@ import Testing
       let pair = event["kv"] as? [String: Any] ?? [:]
       let (key, value) = (text(pair["key"]), text(pair["value"]))
       return event["type"] == nil ? "\(key)=\(value)" : "-\(key)"
+    }
+  }
+
+  private static func revisions(_ told: [String: Any]) -> [Int] {
+    (told["events"] as? [[String: Any]] ?? []).compactMap {
+      Int(($0["kv"] as? [String: Any])?["mod_revision"] as? String ?? "")
     }
   }
 
@@ -169,26 +176,14 @@ import Testing
     call.leave()
   }
 
-  /// Somebody watches by JSON and takes nothing from its socket: the others hear everything, and it is cut off.
-  @Test func whoDoesNotReadIsCutOff() async throws {
+  /// Somebody watches by JSON and takes nothing from its socket: the others hear everything, and so does it when it reads.
+  @Test func whoDoesNotReadHoldsUpNobody() async throws {
     let etcd = try Gateway()
-    let silent = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    defer { close(silent) }
-    var (small, limit) = (Int32(4096), timeval(tv_sec: 60, tv_usec: 0))
-    setsockopt(silent, SOL_SOCKET, SO_RCVBUF, &small, 4)
-    setsockopt(silent, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = UInt16(etcd.http.port).bigEndian
-    address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    let code = withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(silent, $0, 16) }
-    }
-    try #require(code == 0)
+    let silent = try RawClient(SocketAddress(literal: "127.0.0.1", port: UInt16(etcd.http.port)))
     let start = try await etcd.put("begin", "")
     let wish = #"{"create_request":{"key":"Yg==","start_revision":"\#(start)"}}"#
     let request = "POST /v3/watch HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: \(wish.utf8.count)\r\n\r\n\(wish)"
-    try #require(send(silent, request, request.utf8.count, 0) == request.utf8.count)
+    silent.write(Array(request.utf8))
     let method = "etcdserverpb.Watch/Watch"
     let other = try await etcd.client.begin(method)
     other.send(try Gateway.request(method, wish))
@@ -200,10 +195,66 @@ import Testing
     }
     #expect(heard == 12)
     other.leave()
-    // What was on its way when it was cut off is less than all.
-    var (count, chunk) = (0, [UInt8](repeating: 0, count: 1 << 20))
-    while case let size = recv(silent, &chunk, chunk.count, 0), size > 0 { count += size }
-    #expect(count < 12 * long.utf8.count * 4 / 3)
+    // Each is longer in base64, and nothing else that is said comes near the length of one.
+    let size = 12 * Self.base64(long).utf8.count
+    let descriptor = silent.descriptor
+    let count = await withCheckedContinuation { continuation in
+      Thread.detachNewThread {
+        var all = [UInt8](repeating: 0, count: size)
+        continuation.resume(returning: recv(descriptor, &all, size, Int32(MSG_WAITALL)))
+      }
+    }
+    #expect(count == size)
+    silent.close()
+  }
+
+  /// What has piled up comes in one answer, of which each watch has its own keys, from its own revision on.
+  @Test func commitsInARowAreToldTogether() async throws {
+    let etcd = try Gateway()
+    var revisions: [Int] = []
+    for (key, value) in [("a", "1"), ("b", "2"), ("a", "3"), ("c", "4"), ("a", "5")] {
+      revisions.append(try await etcd.put(key, value))
+    }
+    let method = "etcdserverpb.Watch/Watch"
+    for (wish, start, news) in [
+      (#""key":"YQ==""#, 0, ["a=1", "a=3", "a=5"]), (#""key":"YQ==""#, 1, ["a=3", "a=5"]),
+      (#""key":"Yg==","range_end":"AA==""#, 0, ["b=2", "c=4"]),
+    ] {
+      let call = try await etcd.client.begin(method)
+      call.send(try Gateway.request(method, #"{"create_request":{\#(wish),"start_revision":"\#(revisions[start])"}}"#))
+      _ = await call.next()
+      #expect(Self.news(try Gateway.object(try Gateway.text(try #require(await call.next()), method))) == news)
+      call.leave()
+    }
+  }
+
+  /// Writers of several keys, and watches of each that begin while they write: each hears its key's revisions, once and in order.
+  @Test func watchesOfBusyKeysHearEachRevisionOnce() async throws {
+    let etcd = try Gateway()
+    let (method, start) = ("etcdserverpb.Watch/Watch", try await etcd.put("begin", ""))
+    try await withThrowingTaskGroup { group in
+      for key in ["a", "b", "c", "d"] {
+        group.addTask {
+          var (calls, written): ([CallingClient.Call], [Int]) = ([], [])
+          for round in 0..<60 {
+            written.append(try await etcd.put(key, "\(round)"))
+            guard round % 20 == 0 else { continue }
+            calls.append(try await etcd.client.begin(method))
+            let wish = #"{"create_request":{"key":"\#(Self.base64(key))","start_revision":"\#(start)"}}"#
+            calls.last?.send(try Gateway.request(method, wish))
+          }
+          for call in calls {
+            var heard: [Int] = []
+            while heard.last != written.last {
+              heard += Self.revisions(try Gateway.object(try Gateway.text(try #require(await call.next()), method)))
+            }
+            #expect(heard == written)
+            call.leave()
+          }
+        }
+      }
+      try await group.waitForAll()
+    }
   }
 
   /// More than may wait for a client: from the past for one watch, and of one transaction after the other for many.
@@ -234,10 +285,8 @@ import Testing
     call.send(try Gateway.request(method, #"{"progress_request":{}}"#))
     var heard: [String: [Int]] = [:]
     // What is said of progress comes behind all of it.
-    while case let told = try await next(), let events = told["events"] as? [[String: Any]] {
-      heard["\(told["watch_id"] ?? 0)", default: []] += events.compactMap {
-        Int(($0["kv"] as? [String: Any])?["mod_revision"] as? String ?? "")
-      }
+    while case let told = try await next(), told["events"] != nil {
+      heard["\(told["watch_id"] ?? 0)", default: []] += Self.revisions(told)
     }
     #expect(Array(heard.values) == Array(repeating: revisions, count: watches))
     call.leave()

@@ -175,7 +175,13 @@ import Testing
 
     init(_ answer: HTTPAnswer) throws {
       let stream = try #require(answer.stream)
-      stream.begin { [self] piece in text.withLock { $0 += piece ?? "(end)" } }
+      stream.begin { [self] in
+        text.withLock { text in
+          let bytes = stream.take().bytes
+          text += String(decoding: bytes, as: UTF8.self)
+          stream.left(bytes.count)
+        }
+      }
     }
 
     /// `key=value`, or `-key`, of all events, and `!` for a cancellation.

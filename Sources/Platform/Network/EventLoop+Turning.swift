@@ -28,8 +28,16 @@ extension EventLoop {
         guard dispatch(source, 0, thread) else { return false }
       }
       guard runDueTimers(thread) else { return false }
-      if isStopping && liveCount == 0 && nextReady == ready.count && inbox.withLock({ $0.isEmpty }) { return true }
+      if isStopping && liveCount == 0 && nextReady == ready.count && closeInbox() { return true }
       refill()
+    }
+  }
+
+  /// False: it is not empty.
+  private func closeInbox() -> Bool {
+    inbox.withLock { inbox in
+      hasStopped.store(inbox.isEmpty, ordering: .relaxed)
+      return inbox.isEmpty
     }
   }
 
@@ -194,6 +202,8 @@ extension EventLoop {
     case .mail(let source, let body):
       source.mail.append(body)
       return source.isCheckedOut ? true : dispatch(source, 0, thread)
+    case .job(let job): return run({ unsafe job.runSynchronously(on: asUnownedTaskExecutor()) }, thread)
+    case .readable(let source): return dispatch(source, synod_poll_in, thread)
     case .wake(let source): return dispatch(source, LoopEvents.woken, thread)
     case .register(let source): return register(source, thread)
     case .handBack(let source): checkIn(source)

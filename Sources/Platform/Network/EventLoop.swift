@@ -45,7 +45,9 @@ package final class EventLoop: @unchecked Sendable {
   enum Item {
     case run(@Sendable () -> Void)
     case mail(EventSource, @Sendable () -> Void)
+    case job(UnownedJob)
     case wake(EventSource)
+    case readable(EventSource)
     case register(EventSource)
     case handBack(EventSource)
     case stop
@@ -67,6 +69,8 @@ package final class EventLoop: @unchecked Sendable {
   /// The turner is in epoll_wait: nothing for the monitor to watch.
   let isPolling = Atomic(false)
   let inbox = Mutex<[Item]>([])
+  /// Nobody looks into the inbox any more. Under its lock.
+  let hasStopped = Atomic(false)
   let timers = Mutex(TimerHeap())
   let earliestTimer = Atomic<UInt64>(.max)
 

@@ -31,7 +31,7 @@ package final class EventLoopGroup: Sendable {
 
   package var loops: [EventLoop] { loopList.withLock { $0 } }
   private let loopList = Mutex<[EventLoop]>([])
-  let count: Int
+  package let count: Int
   private let following = Atomic<Int>(0)
 
   let maximumThreads: Int

@@ -7,6 +7,11 @@ enum Socket {
     return unsafe synod_socket_local(descriptor, &raw) == 0 ? SocketAddress(raw) : nil
   }
 
+  static func peerAddress(_ descriptor: Int32) -> SocketAddress? {
+    var raw = synod_address()
+    return unsafe synod_socket_peer(descriptor, &raw) == 0 ? SocketAddress(raw) : nil
+  }
+
   static func prepare(_ descriptor: Int32, _ family: SocketAddress.Family, _ options: StreamOptions) {
     if family == .ipv4 || family == .ipv6 {
       synod_socket_no_delay(descriptor)

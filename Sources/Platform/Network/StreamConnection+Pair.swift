@@ -23,6 +23,10 @@ extension StreamConnection {
       loop, descriptor: ends[1], peer: place, isConnected: true, options: options, makeHandler: far)
     let own = StreamConnection(
       loop, descriptor: ends[0], peer: place, isConnected: true, options: options, makeHandler: { _ in near })
+    for (writer, reader) in [(own, other), (other, own)] {
+      let passage = LinePassage(to: reader)
+      (writer.outlet, reader.inlet) = (passage, passage)
+    }
     loop.post(.register(other))
     loop.post(.register(own))
     return own

@@ -11,6 +11,16 @@ extension StreamConnection {
   /// One `recv`, and what it brought to the handler.
   func read(_ thread: LoopThread) {
     let memory = unsafe thread.scratch
+    if let (count, isClosed) = unsafe inlet?.take(into: memory) {
+      // Who has hung up has put in all there will be.
+      if isClosed || sawHangup {
+        inlet?.close()
+        inlet = nil
+      }
+      canRead = inlet == nil
+      if count > 0 { return unsafe deliver(UnsafeRawBufferPointer(rebasing: memory[..<count]), thread) }
+      guard canRead else { return }
+    }
     let count = unsafe synod_socket_receive(descriptor, memory.baseAddress!, memory.count)
     if count > 0 {
       // A short read has emptied the socket; after a hangup only the read that returns nothing says so.
@@ -54,6 +64,10 @@ extension StreamConnection {
       if let failure = unsafe session.encrypt(bytes) { return end(.tls(failure)) }
       return flush()
     }
+    if let outlet {
+      if unsafe outlet.put(bytes) { return }
+      self.outlet = nil
+    }
     guard pending.isEmpty, phase == .open else {
       wasFull = true
       return unsafe pending.append(bytes)
@@ -72,7 +86,9 @@ extension StreamConnection {
 
   /// Sends two pieces, one after the other, by one system call.
   package func send(_ head: UnsafeRawBufferPointer, _ body: UnsafeRawBufferPointer) {
-    guard head.count > 0, body.count > 0, session == nil, pending.isEmpty, phase == .open, brokenOutput == nil else {
+    guard head.count > 0, body.count > 0, session == nil, outlet == nil, pending.isEmpty, phase == .open,
+      brokenOutput == nil
+    else {
       unsafe send(head)
       return unsafe send(body)
     }

@@ -18,6 +18,12 @@ extension StreamConnection {
         receiveEarlyInput(thread)
         return phase == .open
       }
+      if let inlet {
+        // Only the socket can be waited for.
+        inlet.close()
+        read(thread)
+        return phase == .open
+      }
       let deadline = synod_boot_nanoseconds().addingReportingOverflow(timeoutNanoseconds)
       while phase == .open && !hasInputEnded && !abortRequested.load(ordering: .acquiring) {
         let now = synod_boot_nanoseconds()

@@ -51,6 +51,9 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   var pending = PendingOutput()
   var session: TLSSession?
   var earlyInput: [UInt8] = []
+  /// Of a line within the process, for as long as they serve.
+  var inlet: LinePassage?
+  var outlet: LinePassage?
   var closeReason: CloseReason?
   var timeLimit: TimerToken?
 
@@ -102,7 +105,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   }
 
   /// Sends at once on the calling thread, past everything that the holder sends: for whoever sees to it that the holder keeps
-  /// nothing and sends nothing meanwhile. Not within TLS.
+  /// nothing and sends nothing meanwhile. Not within TLS, and not on a line within the process.
   ///
   /// - Returns: how many bytes the kernel took; 0 also where the connection is gone or broken, which its holder will notice.
   package func sendPastHolder(_ bytes: UnsafeRawBufferPointer) -> Int {
@@ -252,6 +255,8 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     }
     descriptor = -1
     phase = .closed
+    inlet?.close()
+    (inlet, outlet) = (nil, nil)
     session = nil
     earlyInput = []
     isFinished = true

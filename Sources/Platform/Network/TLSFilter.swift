@@ -3,7 +3,7 @@ internal import COpenSSL
 /// The server's side of HTTPS for whoever reads and writes the socket by himself: ciphertext in, clear bytes out, and the other
 /// way. One thread at a time.
 package final class TLSFilter {
-  private let session: TLSSession
+  let session: TLSSession
   private var clear: [UInt8] = []
   /// A record's clear bytes may wait for its last ones.
   private static let recordSizeBytes = 17 << 10

@@ -50,10 +50,13 @@ class InnerClient: StreamHandler, @unchecked Sendable {
 }
 
 extension Server {
+  /// The loop that the caller runs on, if it is one of the server's; otherwise any.
+  var nearLoop: EventLoop { EventLoop.current.flatMap { $0.group === group ? $0 : nil } ?? group.next() }
+
   /// Gives a client a session of its own, as that of `guest`.
   func open(_ client: InnerClient, as guest: Guest) throws(WireReport) -> StreamConnection {
     do throws(NetworkError) {
-      return try StreamConnection.pair(on: group.next(), near: client) { [services] socket in
+      return try StreamConnection.pair(on: nearLoop, near: client) { [services] socket in
         SocketStream(socket, services, nil, guest: guest)
       }
     } catch { throw WireReport(severity: .fatal, sqlState: "53000", message: "\(error)") }

@@ -26,6 +26,8 @@ extension EtcdGateway {
       told = ([("ID", .integer(id)), ("TTL", .integer(left))], revision)
     case "kv/range" where asked.bool("serializable") && asked.integer("revision") == 0 && !parts.node.isAlone:
       told = try await rangeHere(asked, login, parts)
+    case "kv/put" where !["prev_kv", "ignore_value", "ignore_lease"].contains(where: asked.has):
+      told = ([], try await put(asked, login, parts))
     case "cluster/member/remove":
       let done = try await ask(login, parts, isRepeatable: false) { session in
         try await self.run(method, asked, session)
@@ -37,6 +39,18 @@ extension EtcdGateway {
       }
     }
     return EtcdMessage(method.response, [("header", parts.node.header(told.revision))] + told.fields)
+  }
+
+  /// The usual put: a statement, and a transaction of its own. Returns the revision.
+  private func put(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Int64 {
+    let (key, value, lease) = (asked.bytes("key"), asked.bytes("value"), asked.integer("lease"))
+    try EtcdKeys.check(key)
+    return try await ask(login, parts, isRepeatable: false) { session in
+      var keys = EtcdKeys(session)
+      return try await parts.hub.echo(keys.transaction) {
+        lease == 0 ? try await keys.put(key, value, lease: 0) : try await keys.put(key, value, heldBy: lease)
+      }
+    }
   }
 
   /// A range of what this node has applied; where there is none, or the question is bad, the leader answers.
@@ -58,13 +72,6 @@ extension EtcdGateway {
   private func run(_ method: EtcdMethod, _ asked: EtcdMessage, _ session: EtcdSession) async throws -> Told {
     switch method.path {
     case "kv/range": return try await Self.range(asked, session)
-    case "kv/put" where !["prev_kv", "ignore_value", "ignore_lease"].contains(where: asked.has):
-      // The usual one: a statement, and a transaction of its own.
-      var keys = EtcdKeys(session)
-      let (key, value, lease) = (asked.bytes("key"), asked.bytes("value"), asked.integer("lease"))
-      try EtcdKeys.check(key)
-      guard lease == 0 else { return ([], try await keys.put(key, value, heldBy: lease) ?? 0) }
-      return ([], try await keys.put(key, value, lease: 0) ?? 0)
     case "kv/put", "kv/deleterange", "kv/txn":
       let done = try await session.transaction { keys in
         if method.path == "kv/txn" { return try await keys.transact(asked) }
@@ -154,12 +161,11 @@ extension EtcdGateway {
 
   /// Tells who leads, each time that it is another one or says something else.
   func observe(
-    _ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts, until isOver: @Sendable () -> Bool,
-    _ tell: @Sendable (EtcdMessage) -> Void
+    _ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts, for watcher: EtcdWatcher
   ) async throws {
     let range = EtcdRange(prefix: asked.bytes("name") + [UInt8(ascii: "/")])
     var last: Int64 = 0
-    while !isOver() {
+    while !watcher.stream.isOver {
       parts.node.refresh()
       let (pairs, revision) = try await ask(login, parts, isRepeatable: true) { session in
         try await EtcdKeys(session).read(range, order: "3, key", limit: 1)
@@ -167,7 +173,8 @@ extension EtcdGateway {
       if let leader = pairs.first, leader.modified != last {
         last = leader.modified
         let header = parts.node.header(revision)
-        tell(EtcdMessage(.leaderResponse, [("header", header), ("kv", leader.told(at: revision))]))
+        watcher.tell(EtcdMessage(.leaderResponse, [("header", header), ("kv", leader.told(at: revision))]))
+        await watcher.stream.ease()
       }
       await parts.hub.wait(after: revision)
     }

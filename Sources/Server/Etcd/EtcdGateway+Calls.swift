@@ -20,15 +20,16 @@ extension EtcdGateway: GRPCService {
       if request.fields["hasleader"] == "true", !parts.node.hearsLeader {
         throw EtcdError(code: 14, message: "etcdserver: no leader")
       }
+      let watcher = EtcdWatcher(call.output, .protobuf)
       switch method.path {
-      case "watch": try await watch(call, login, parts)
+      case "watch": try await watch(call, watcher, login, parts)
       case "election/observe":
         let asked = try EtcdMessage(method.request, protobuf: try await only(call))
-        try await observe(asked, login, parts, until: { call.output.isOver }) { call.send($0) }
+        try await observe(asked, login, parts, for: watcher)
       case "lease/keepalive":
         while let message = try await call.next() {
           let asked = try EtcdMessage(method.request, protobuf: message)
-          call.send(try await answer(method, asked, login, parts, request))
+          await call.send(try await answer(method, asked, login, parts, request).protobuf)
         }
       default:
         let asked = try EtcdMessage(method.request, protobuf: try await only(call))
@@ -47,7 +48,9 @@ extension EtcdGateway: GRPCService {
   }
 
   /// Any number of watches, for as long as the client stays.
-  private func watch(_ call: GRPCCall, _ login: ConsoleLogins.Login, _ parts: Parts) async throws {
+  private func watch(_ call: GRPCCall, _ watcher: EtcdWatcher, _ login: ConsoleLogins.Login, _ parts: Parts)
+    async throws
+  {
     var watches: [Int64: EtcdWatch] = [:]
     var nextID: Int64 = 0
     defer { for watch in watches.values { parts.hub.remove(watch) } }
@@ -55,7 +58,7 @@ extension EtcdGateway: GRPCService {
       let asked = try EtcdMessage(.watchRequest, protobuf: message)
       if let wish = asked.message("create_request") {
         while watches[nextID] != nil { nextID += 1 }
-        let watch = try await begin(wish, otherwise: nextID, beside: watches, call, login, parts)
+        let watch = try await begin(wish, otherwise: nextID, beside: watches, watcher, login, parts)
         if let watch { watches[watch.id] = watch }
       } else if let id = asked.message("cancel_request")?.integer("watch_id") {
         guard let watch = watches.removeValue(forKey: id) else { continue }
@@ -63,8 +66,9 @@ extension EtcdGateway: GRPCService {
         watch.tell(watch.after, [("canceled", .bool(true))])
       } else if asked.has("progress_request") {
         let now = try await ask(login, parts, isRepeatable: true) { session in try await EtcdKeys(session).revision() }
-        await parts.hub.settle(call, at: now) { Self.tell(call, parts.node, $0, []) }
+        await parts.hub.settle(watcher, at: now) { Self.tell(watcher, parts.node, $0, []) }
       }
+      await watcher.stream.ease()
     }
     await call.departure()
   }
@@ -73,7 +77,7 @@ extension EtcdGateway: GRPCService {
   ///
   /// - Parameter free: its number where the client has chosen none.
   private func begin(
-    _ wish: EtcdMessage, otherwise free: Int64, beside watches: [Int64: EtcdWatch], _ call: GRPCCall,
+    _ wish: EtcdMessage, otherwise free: Int64, beside watches: [Int64: EtcdWatch], _ watcher: EtcdWatcher,
     _ login: ConsoleLogins.Login, _ parts: Parts
   ) async throws -> EtcdWatch? {
     do {
@@ -82,25 +86,21 @@ extension EtcdGateway: GRPCService {
       if wish.bytes("key").isEmpty, let key = wish.type.field("key") { wish.set(key, .bytes([0])) }
       let id = wish.integer("watch_id") == 0 ? free : wish.integer("watch_id")
       guard watches[id] == nil else { throw EtcdError.invalid("there is a watch of the number \(id)") }
-      let watch = try EtcdWatch(wish, id: id, parts.node, for: call)
+      let watch = try EtcdWatch(wish, id: id, parts.node, for: watcher)
       return try await follow(watch, login, parts) ? watch : nil
     } catch {
       let error = EtcdError(error)
       // Others are the call's: the client calls again, and goes on where it was.
       guard [3, 7].contains(error.code) else { throw error }
       let reason = ("cancel_reason", EtcdMessage.Value.text(error.message)) as (String, EtcdMessage.Value?)
-      Self.tell(call, parts.node, 0, [("created", .bool(true)), ("canceled", .bool(true)), reason])
+      Self.tell(watcher, parts.node, 0, [("created", .bool(true)), ("canceled", .bool(true)), reason])
       return nil
     }
   }
 
   /// Tells something that is no single watch's.
-  private static func tell(_ call: GRPCCall, _ node: EtcdNode, _ revision: Int64, _ fields: Fields) {
+  private static func tell(_ watcher: EtcdWatcher, _ node: EtcdNode, _ revision: Int64, _ fields: Fields) {
     let about: Fields = [("header", node.header(revision)), ("watch_id", .integer(-1))]
-    call.send(EtcdMessage(.watchResponse, about + fields))
+    watcher.tell(EtcdMessage(.watchResponse, about + fields))
   }
-}
-
-extension GRPCCall {
-  fileprivate func send(_ message: EtcdMessage) { send(GRPCMessage(message.protobuf)) }
 }

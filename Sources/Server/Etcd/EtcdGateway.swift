@@ -1,4 +1,4 @@
-internal import Platform
+package import Platform
 internal import SQL
 internal import Synchronization
 internal import Synod
@@ -40,23 +40,20 @@ package final class EtcdGateway: HTTPService {
   /// The role whose sessions see to watches and leases.
   private static let local = ConsoleLogins.Login(user: "synod", guest: PeerAddress(host: "127.0.0.1", port: 0))
   private let version: String
-  /// Where the gateway's tasks run: on the thread that writes to clients where there is one, and never on Swift's own, which a
-  /// program that embeds the server may keep busy.
-  private let chosenExecutor = Mutex<any TaskExecutor>(Workers.shared)
-  var executor: any TaskExecutor { chosenExecutor.withLock { $0 } }
+  /// Where the gateway's tasks run: with the sessions that they wait for, and never on Swift's own threads, which a program that
+  /// embeds the server may keep busy.
+  var executor: any TaskExecutor { parts.withLock { $0?.server }?.nearLoop ?? Workers.shared }
+  package var loops: EventLoopGroup? { parts.withLock { $0?.server.group } }
 
   package init(version: String) { self.version = version }
-
-  package func run(on executor: any TaskExecutor) { chosenExecutor.withLock { $0 = executor } }
 
   /// From now on there is a database to ask.
   ///
   /// - Parameter url: where other machines reach this gateway, for the list of members.
   package func start(_ server: Server, url: String = "") {
-    let node = EtcdNode(server, url: url)
+    let (node, executor) = (EtcdNode(server, url: url), server.nearLoop)
     // What happens is heard on every node, whoever leads.
-    let news = node.keepsState ? server.services.sql.notifications : nil
-    let hub = EtcdHub(node, news, on: executor) { (heard) throws(WireReport) in
+    let hub = EtcdHub(node, node.keepsState ? server.services.sql : nil, on: executor) { (heard) throws(WireReport) in
       try EtcdSession(
         server, role: Self.local.user, guest: Guest(address: Self.local.guest, provenRole: Self.local.user),
         reads: .thisNode, heard: heard)
@@ -273,18 +270,19 @@ package final class EtcdGateway: HTTPService {
     _ method: EtcdMethod, _ request: HTTPRequest, _ login: ConsoleLogins.Login, _ parts: Parts
   ) throws(EtcdError) -> HTTPAnswer {
     let stream = HTTPStream()
+    let watcher = EtcdWatcher(stream, .json)
     let work: @Sendable () async throws -> Void
     if method.path == "watch" {
       var asked = try EtcdMessage(.watchCreation, json: request.body)
       if let wish = try EtcdMessage(method.request, json: request.body).message("create_request") { asked = wish }
-      let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, for: stream)
+      let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, for: watcher)
       work = {
         guard try await self.follow(watch, login, parts) else { return stream.end() }
         stream.whenGone { parts.hub.remove(watch) }
       }
     } else {
       let asked = try EtcdMessage(method.request, json: request.body)
-      work = { try await self.observe(asked, login, parts, until: { stream.isOver }) { stream.tell($0) } }
+      work = { try await self.observe(asked, login, parts, for: watcher) }
     }
     let task = Task(executorPreference: executor) {
       do { try await work() } catch {

@@ -81,7 +81,7 @@ struct EtcdRange: Sendable {
 struct EtcdKeys {
   let session: EtcdSession
   /// Under which the transaction's changes stand in etcd.event, and are told of.
-  private lazy var transaction = EtcdKeys.transactionNumber()
+  private(set) lazy var transaction = EtcdKeys.transactionNumber()
   /// Numbers the changes of a transaction.
   private var changes: Int64 = 0
 
@@ -191,18 +191,24 @@ struct EtcdKeys {
 
   // MARK: Writing
 
-  /// Writes a key. Returns the version of the commit where it was a transaction of its own.
+  /// Writes a key, and returns it as it is then.
   @discardableResult
-  mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) async throws(WireReport) -> Int64? {
-    try await session.run([putting("VALUES ($1, $2, 1, $3)", key, value, lease)])[0].version
+  mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) async throws -> EtcdPair {
+    try await put(putting("VALUES ($1, $2, 1, $3)", key, value, lease), key, value, lease)
   }
 
-  /// Writes a key under a lease. Returns the version of the commit where it was a transaction of its own.
+  /// The same under a lease, which must be there.
   @discardableResult
-  mutating func put(_ key: [UInt8], _ value: [UInt8], heldBy lease: Int64) async throws -> Int64? {
-    let done = try await session.run([putting(key, value, heldBy: lease)])[0]
+  mutating func put(_ key: [UInt8], _ value: [UInt8], heldBy lease: Int64) async throws -> EtcdPair {
+    try await put(putting(key, value, heldBy: lease), key, value, lease)
+  }
+
+  private func put(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws -> EtcdPair {
+    let done = try await session.run([statement])[0]
     guard !done.rows.isEmpty else { throw EtcdError.leaseNotFound }
-    return done.version
+    return EtcdPair(
+      key: key, value: value, created: done.integer(0, 0) ?? 0, modified: done.version ?? 0,
+      version: done.integer(0, 1) ?? 0, lease: lease)
   }
 
   /// The statement that writes a key, if there is the lease; it has a row then. It has the lease stay until the transaction ends:
@@ -221,7 +227,8 @@ struct EtcdKeys {
           created = coalesce(k.created, k.synod_version)
         RETURNING *)
       INSERT INTO etcd.event (transaction, number, key, value, created, version, lease)
-      SELECT $4, $5, key, value, created, version, lease FROM put RETURNING pg_notify('etcd', transaction::text)
+      SELECT $4, $5, key, value, created, version, lease FROM put
+      RETURNING created, version, pg_notify('etcd', transaction::text)
       """, [.bytes(key), .bytes(value), .integer(lease), .integer(transaction), .integer(changes)])
   }
 

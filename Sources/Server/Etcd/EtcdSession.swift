@@ -74,6 +74,8 @@ final class EtcdSession: Sendable {
 
   deinit { line.abort() }
 
+  var loop: EventLoop { line.loop }
+
   /// Whether nothing can be asked any more.
   var hasEnded: Bool { client.hasEnded.load(ordering: .acquiring) }
 
@@ -259,7 +261,7 @@ final class EtcdSessions: Sendable {
   ) async throws(WireReport) -> R {
     let owner = Owner(login, reads)
     let session: EtcdSession
-    if let waiting = take(owner) {
+    if let waiting = take(owner, server) {
       session = waiting
     } else {
       session = try EtcdSession(
@@ -276,10 +278,18 @@ final class EtcdSessions: Sendable {
     return result
   }
 
-  /// One that is still of use: sessions end with the leader that has run them.
-  private func take(_ owner: Owner) -> EtcdSession? {
-    idle.withLock { idle in
-      while let session = idle[owner]?.popLast() { if !session.hasEnded { return session } }
+  /// One on the caller's loop, if there is one; of another loop only where more than a few are idle.
+  private func take(_ owner: Owner, _ server: Server) -> EtcdSession? {
+    let loop = server.nearLoop
+    return idle.withLock { idle in
+      guard let index = idle.index(forKey: owner) else { return nil }
+      // Sessions end with the leader that has run them.
+      while let place = idle.values[index].lastIndex(where: { $0.loop === loop })
+        ?? idle.values[index].indices.dropFirst(server.group.count - 1).last
+      {
+        let session = idle.values[index].remove(at: place)
+        if !session.hasEnded { return session }
+      }
       return nil
     }
   }

@@ -1,9 +1,12 @@
+package import Platform
 internal import Synchronization
 
 /// What gRPC's clients can call.
 package protocol GRPCService: Sendable {
   /// Serves a call up to its status. The task is cancelled when the client has gone or its time is over.
   func answer(_ call: GRPCCall) async -> GRPCStatus
+  /// Where its clients' connections are best served; nil: anywhere.
+  var loops: EventLoopGroup? { get }
 }
 
 /// A call: its head, what the client says, and what it is told. Any thread.
@@ -20,13 +23,11 @@ package final class GRPCCall: Sendable {
   /// The path is `/SERVICE/METHOD`.
   package let request: HTTPRequest
   /// What was given to `send`.
-  package let output = PieceStream<GRPCMessage>()
-  /// The bytes of that which the client has not taken.
-  let backlog = Atomic(0)
+  package let output = HTTPStream()
   private let input = Mutex(Input())
   private let goOn: @Sendable () -> Void
 
-  /// - Parameter goOn: called when more can be taken in after `holdsBack`.
+  /// - Parameter goOn: called when more can be taken in after `receive` has wanted no more.
   package init(_ request: HTTPRequest, goOn: @escaping @Sendable () -> Void) {
     self.request = request
     self.goOn = goOn
@@ -37,7 +38,7 @@ package final class GRPCCall: Sendable {
     while true {
       let (result, isOver, isWhole, wasHeldBack) = input.withLock { input in
         let result = Result { () throws(GRPCStatus) in try input.frames.next() }
-        let wasHeldBack = input.isHeldBack && !input.frames.hasNext
+        let wasHeldBack = input.isHeldBack && !input.frames.hasNext && !input.isOver
         if wasHeldBack { input.isHeldBack = false }
         return (result, input.isOver, input.frames.isEmpty, wasHeldBack)
       }
@@ -60,22 +61,10 @@ package final class GRPCCall: Sendable {
     }
   }
 
-  /// Tells the client a message.
-  package func send(_ message: GRPCMessage) {
-    backlog.add(message.framedSizeBytes, ordering: .relaxed)
-    output.send(message)
-  }
-
-  /// Who sends more now risks that the call is cut off.
-  var isCongested: Bool { backlog.load(ordering: .relaxed) > 4 << 20 }
-
-  /// Returns when the client has taken most of what was sent, or has gone.
-  func ease() async {
-    var milliseconds = 1
-    while backlog.load(ordering: .relaxed) > 1 << 20, !output.isOver {
-      guard (try? await Task.sleep(for: .milliseconds(milliseconds))) != nil else { return }
-      milliseconds = min(milliseconds + 1, 100)
-    }
+  /// Tells the client a message, and returns when it may be told more.
+  package func send(_ message: [UInt8]) async {
+    output.send { GRPCFrames.append(message, to: &$0) }
+    await output.ease()
   }
 
   /// Returns when the client has gone.
@@ -85,15 +74,16 @@ package final class GRPCCall: Sendable {
 
   // MARK: The socket's side
 
-  /// Whether messages wait that the service has not taken: then no more are read for the time being.
-  func holdsBack() -> Bool {
-    input.withLock { input in
-      input.isHeldBack = input.frames.hasNext && !input.isOver
-      return input.isHeldBack
+  /// Returns whether more is wanted: not while messages wait that the service has not taken.
+  func receive(_ bytes: some Collection<UInt8>) -> Bool {
+    var wantsMore = true
+    change { input in
+      input.frames.append(bytes)
+      input.isHeldBack = input.frames.hasNext
+      wantsMore = !input.isHeldBack
     }
+    return wantsMore
   }
-
-  package func receive(_ bytes: some Collection<UInt8>) { change { $0.frames.append(bytes) } }
 
   /// The client says no more.
   package func end() { change { $0.isOver = true } }

@@ -8,7 +8,7 @@
 /// Takes messages out of the bytes that a client sends.
 struct GRPCFrames {
   static let greatestMessageSizeBytes = 2 << 20
-  fileprivate static let prefixSizeBytes = 5
+  static let prefixSizeBytes = 5
 
   private var bytes: [UInt8] = []
   private var start = 0
@@ -44,18 +44,9 @@ struct GRPCFrames {
     start = begin + length
     return Array(bytes[begin..<start])
   }
-}
 
-/// A message for a client, in two parts: the first may be told to many, and is not copied for each before it is framed.
-package struct GRPCMessage: Sendable {
-  private let first: [UInt8]
-  private let second: [UInt8]
-
-  package init(_ first: [UInt8], _ second: [UInt8] = []) { (self.first, self.second) = (first, second) }
-
-  var framedSizeBytes: Int { GRPCFrames.prefixSizeBytes + first.count + second.count }
-
-  func frame(into bytes: inout [UInt8]) {
+  /// Appends a message for a client. It may come in two parts: the first is told to many, and is not copied for each before.
+  static func append(_ first: [UInt8], _ second: [UInt8] = [], to bytes: inout [UInt8]) {
     let length = UInt32(first.count + second.count)
     bytes.append(0)
     unsafe withUnsafeBytes(of: length.bigEndian) { unsafe bytes.append(contentsOf: $0) }

@@ -1,62 +1,95 @@
-internal import NIOCore
-internal import NIOHPACK
-internal import NIOHTTP2
+internal import Platform
 
 /// A connection that speaks HTTP/2: each stream of it is a call of gRPC, or a request like those of HTTP/1.1.
 ///
-/// Bounds: 256 streams at a time, heads of 16 KiB, and of each stream 64 KiB that nobody has taken.
-enum HTTP2Connection {
-  static func serve(
-    _ pipeline: ChannelPipeline.SynchronousOperations, _ answer: @escaping @Sendable (String, String) -> HTTPAnswer,
-    _ service: (any HTTPService)?, _ executor: LoopExecutor, isSecure: Bool
-  ) throws {
-    var connection = NIOHTTP2Handler.ConnectionConfiguration()
-    connection.initialSettings = [
-      HTTP2Setting(parameter: .maxConcurrentStreams, value: 256),
-      HTTP2Setting(parameter: .maxHeaderListSize, value: 16 << 10),
-    ]
-    // gRPC's clients ask for a sign of life with each answer, to measure the line, and give calls up whenever they like.
-    connection.controlFrameRateLimit.maximumCount = 4000
-    connection.controlFrameRateLimit.windowLength = .milliseconds(100)
-    connection.maximumConnectionGlitches = 100_000
-    var streams = NIOHTTP2Handler.StreamConfiguration()
-    streams.streamResetFrameRateLimit.maximumCount = 1000
-    streams.streamResetFrameRateLimit.windowLength = .seconds(1)
-    _ = try pipeline.configureHTTP2Pipeline(
-      mode: .server, connectionConfiguration: connection, streamConfiguration: streams
-    ) { stream in
-      stream.eventLoop.makeCompletedFuture {
-        let handler = GRPCStreamHandler(service?.calls, executor, isSecure: isSecure) { pipeline in
-          try pipeline.addHandler(HTTP2FramePayloadToHTTP1ServerCodec())
-          try pipeline.addHandler(HTTPRequestHandler(answer, service, isSecure: isSecure))
-        }
-        try stream.pipeline.syncOperations.addHandler(handler)
+/// Nothing is made for a client while it does not take what was sent.
+final class HTTP2Connection: StreamHandler, @unchecked Sendable {
+  // `@unchecked`: belongs to whoever has the socket checked out, as its session and its streams do.
+
+  private static let beatNanoseconds: UInt64 = 15_000_000_000
+  private static let writeSizeBytes = 64 << 10
+
+  private let routes: HTTPRoutes
+  private let origin: HTTPRequest
+  /// What was read before it was known to be HTTP/2.
+  private var early: [UInt8]
+  private let whenClosed: @Sendable (StreamConnection) -> Void
+  private var session: HTTP2Session?
+  private var output: [UInt8] = []
+  /// Output will be looked for.
+  private var isOutputDue = false
+  private var isSending = false
+  private var pulse: TimerToken?
+  private var silentBeats = 0
+
+  /// - Parameter origin: what all its requests have in common.
+  init(
+    _ routes: HTTPRoutes, origin: HTTPRequest, early: [UInt8],
+    whenClosed: @escaping @Sendable (StreamConnection) -> Void
+  ) {
+    (self.routes, self.origin) = (routes, origin)
+    (self.early, self.whenClosed) = (early, whenClosed)
+  }
+
+  func opened(_ socket: StreamConnection) {
+    session = HTTP2Session(origin: origin) { [routes] request, stream in
+      guard request.fields["content-type"]?.utf8.starts(with: "application/grpc".utf8) == true else {
+        return HTTP2RequestHandler(request, stream, routes, on: socket)
       }
+      return GRPCStreamHandler(request, stream, routes.service?.calls, on: socket)
+    } wake: { [self] in
+      // What the calls of a client are answered meanwhile goes in one write.
+      if !isOutputDue { socket.wake() }
+      isOutputDue = true
     }
-    try pipeline.addHandler(IdleStateHandler(readTimeout: .seconds(30)), position: .first)
-    try pipeline.addHandler(HTTP2Pulse())
-  }
-}
-
-/// Asks a client that has been silent whether it is still there, and ends the connection of one that does not answer: what it
-/// holds would be held for ever.
-private final class HTTP2Pulse: ChannelInboundHandler {
-  typealias InboundIn = HTTP2Frame
-  typealias OutboundOut = HTTP2Frame
-
-  private var isAsked = false
-
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    if case .ping(_, ack: true) = unwrapInboundIn(data).payload { isAsked = false }
+    guard session != nil else { return socket.abort() }
+    beat(socket)
+    let bytes = early
+    early = []
+    unsafe received(bytes.span.bytes, socket)
   }
 
-  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-    guard case .read = event as? IdleStateHandler.IdleStateEvent else { return }
-    if isAsked { return context.close(promise: nil) }
-    isAsked = true
-    let question = HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(withInteger: 0), ack: false))
-    context.writeAndFlush(wrapOutboundOut(question), promise: nil)
+  func received(_ bytes: RawSpan, _ socket: StreamConnection) {
+    (silentBeats, isOutputDue) = (0, true)
+    unsafe bytes.withUnsafeBytes { unsafe session?.receive($0) }
+    sendOutput(socket)
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+  func woken(_ socket: StreamConnection) { sendOutput(socket) }
+
+  func drained(_ socket: StreamConnection) {
+    silentBeats = 0
+    sendOutput(socket)
+  }
+
+  func closed(_ reason: CloseReason, _ socket: StreamConnection) {
+    if let pulse { socket.loop.cancel(pulse) }
+    session?.close()
+    (session, pulse) = (nil, nil)
+    whenClosed(socket)
+  }
+
+  /// Asks a client that has been silent whether it is still there, and ends the connection of one that does not answer: what it
+  /// holds would be held for ever.
+  private func beat(_ socket: StreamConnection) {
+    guard let session else { return }
+    silentBeats += 1
+    if silentBeats == 3 { session.ping() }
+    if silentBeats == 5 { return socket.abort() }
+    pulse = socket.schedule(afterNanoseconds: Self.beatNanoseconds) { self.beat(socket) }
+  }
+
+  private func sendOutput(_ socket: StreamConnection) {
+    guard let session, !isSending else { return }
+    (isSending, isOutputDue) = (true, true)
+    defer { (isSending, isOutputDue) = (false, false) }
+    while socket.bufferedBytes == 0, !socket.isClosed {
+      while output.count < Self.writeSizeBytes, unsafe session.takeOutput({ unsafe output.append(contentsOf: $0) }) {}
+      guard !output.isEmpty else { break }
+      socket.send(output)
+      // An idle connection keeps little.
+      output.removeAll(keepingCapacity: output.count <= 1024)
+    }
+    if session.isOver { socket.close() }
+  }
 }

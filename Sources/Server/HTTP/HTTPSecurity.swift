@@ -19,6 +19,12 @@ final class HTTPSecurity: ChannelDuplexHandler {
 
   init(_ context: TLSContext) { self.context = context }
 
+  /// For who goes on with the connection: nothing more is said here, not even goodbye.
+  func release() -> TLSFilter? {
+    defer { filter = nil }
+    return filter
+  }
+
   func channelRead(context channel: ChannelHandlerContext, data: NIOAny) {
     var bytes = unwrapInboundIn(data)
     do throws(TLSError) {

@@ -13,6 +13,8 @@ package struct HTTPAnswer: Sendable {
   package var fields: [(name: String, value: String)] = []
   /// What comes in place of `body`, piece by piece.
   package var stream: HTTPStream?
+  /// No other request is to follow on its connection, in HTTP/1.1.
+  var endsConnection = false
   package init(_ status: Int, _ body: String, contentType: String = "text/plain; charset=utf-8") {
     self.status = status
     self.body = body
@@ -36,6 +38,12 @@ package struct HTTPRequest: Sendable {
     self.method = method
     self.path = path
     self.peer = peer
+  }
+
+  /// Takes path and query from what was asked for.
+  mutating func aim(at target: String) {
+    guard let mark = target.utf8.firstIndex(of: UInt8(ascii: "?")) else { return path = target }
+    (path, query) = (String(target[..<mark]), String(target[target.utf8.index(after: mark)...]))
   }
 
   /// Adds a field of the head.
@@ -74,13 +82,10 @@ package protocol HTTPService: Sendable {
   func answer(_ request: HTTPRequest, _ done: @escaping @Sendable (HTTPAnswer) -> Void) -> (@Sendable () -> Void)?
   /// What is called by gRPC; nil: nothing.
   var calls: (any GRPCService)? { get }
-  /// What tells clients by itself best does so on the thread that writes to them.
-  func run(on executor: any TaskExecutor)
 }
 
 extension HTTPService {
   package var calls: (any GRPCService)? { nil }
-  package func run(on executor: any TaskExecutor) {}
 }
 
 /// Several services on one port, each with paths of its own.
@@ -90,7 +95,6 @@ package struct HTTPServices: HTTPService {
 
   package func serves(_ path: String) -> Bool { list.contains { $0.serves(path) } }
   package var calls: (any GRPCService)? { list.lazy.compactMap(\.calls).first }
-  package func run(on executor: any TaskExecutor) { for service in list { service.run(on: executor) } }
 
   package func answer(
     _ request: HTTPRequest, _ done: @escaping @Sendable (HTTPAnswer) -> Void
@@ -106,24 +110,21 @@ package struct HTTPServices: HTTPService {
 package final class HTTPServer: Sendable {
   private let group: MultiThreadedEventLoopGroup
   private let channel: any Channel
-  private let executors: [ObjectIdentifier: LoopExecutor]
+  private let connections: HTTPConnections
 
   /// Where it listens.
   package let port: Int
   package let host: String
 
   /// `answer` gets path and query (`/readyz`, `verbose`). It must not block for long. With `tls` the port speaks it to those who
-  /// begin with it. Each connection is served by one of `threads`.
+  /// begin with it.
   package init(
-    host: String, port: Int, tls: TLSContext? = nil, service: (any HTTPService)? = nil, threads: Int = 1,
+    host: String, port: Int, tls: TLSContext? = nil, service: (any HTTPService)? = nil,
     answer: @escaping @Sendable (_ path: String, _ query: String) -> HTTPAnswer
   ) throws {
-    group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
-    let counter = HTTPConnectionCounter()
-    let executors = Dictionary(
-      uniqueKeysWithValues: group.makeIterator().map { (ObjectIdentifier($0), LoopExecutor($0)) })
-    self.executors = executors
-    if let executor = executors[ObjectIdentifier(group.next())] { service?.run(on: executor) }
+    group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    let connections = HTTPConnections(HTTPRoutes(answer: answer, service: service))
+    self.connections = connections
     do {
       channel = try ServerBootstrap(group: group)
         .serverChannelOption(.backlog, value: 64)
@@ -133,11 +134,7 @@ package final class HTTPServer: Sendable {
             try channel.pipeline.syncOperations.addHandler(IdleStateHandler(allTimeout: .seconds(30)))
             let security = tls.map { HTTPSecurity($0) }
             if let security { try channel.pipeline.syncOperations.addHandler(security) }
-            guard let executor = executors[ObjectIdentifier(channel.eventLoop)] else {
-              preconditionFailure("a connection is on a loop of the group")
-            }
-            let choice = HTTPVersionChoice(answer, service, security, counter, executor)
-            try channel.pipeline.syncOperations.addHandler(choice)
+            try channel.pipeline.syncOperations.addHandler(HTTPVersionChoice(connections, security))
           }
         }
         .bind(host: host, port: port).wait()
@@ -153,7 +150,7 @@ package final class HTTPServer: Sendable {
 
   package func stop() {
     try? channel.close().wait()
-    for executor in executors.values { executor.stop() }
+    connections.stop()
     try? group.syncShutdownGracefully()
   }
 }

@@ -1,12 +1,7 @@
 internal import NIOCore
 internal import NIOHTTP1
-internal import Synchronization
-
-/// How many connections are open.
-final class HTTPConnectionCounter: Sendable {
-  static let greatest = 1024
-  let open = Atomic(0)
-}
+internal import NIOPosix
+internal import Platform
 
 /// The first who reads: HTTP/2 for those who begin with its greeting, and HTTP/1.1 for everybody else.
 final class HTTPVersionChoice: ChannelInboundHandler, RemovableChannelHandler {
@@ -16,28 +11,18 @@ final class HTTPVersionChoice: ChannelInboundHandler, RemovableChannelHandler {
   /// RFC 9113, section 3.4.
   private static let greeting = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
 
-  private let answer: @Sendable (String, String) -> HTTPAnswer
-  private let service: (any HTTPService)?
+  private let connections: HTTPConnections
   private let security: HTTPSecurity?
-  private let counter: HTTPConnectionCounter
-  private let executor: LoopExecutor
   private var early = ByteBuffer()
 
-  init(
-    _ answer: @escaping @Sendable (String, String) -> HTTPAnswer, _ service: (any HTTPService)?,
-    _ security: HTTPSecurity?, _ counter: HTTPConnectionCounter, _ executor: LoopExecutor
-  ) {
-    self.answer = answer
-    self.service = service
+  init(_ connections: HTTPConnections, _ security: HTTPSecurity?) {
+    self.connections = connections
     self.security = security
-    self.counter = counter
-    self.executor = executor
   }
 
   func channelActive(context: ChannelHandlerContext) {
-    let open = counter.open.add(1, ordering: .relaxed).newValue
-    context.channel.closeFuture.whenComplete { [counter] _ in counter.open.subtract(1, ordering: .relaxed) }
-    if open > HTTPConnectionCounter.greatest { context.close(promise: nil) }
+    context.channel.closeFuture.whenComplete { [connections] _ in connections.left() }
+    if !connections.enter() { context.close(promise: nil) }
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -47,14 +32,20 @@ final class HTTPVersionChoice: ChannelInboundHandler, RemovableChannelHandler {
     let isHTTP2 = Self.greeting.starts(with: seen)
     // A greeting that has not come to its end.
     guard !isHTTP2 || seen.count == Self.greeting.count else { return }
-    let pipeline = context.pipeline.syncOperations
-    do {
-      if isHTTP2 {
-        try HTTP2Connection.serve(pipeline, answer, service, executor, isSecure: security?.isSecure ?? false)
-      } else {
-        try pipeline.configureHTTPServerPipeline(withPipeliningAssistance: true)
-        try pipeline.addHandler(HTTPRequestHandler(answer, service, isSecure: security?.isSecure ?? false))
+    let (pipeline, address) = (context.pipeline.syncOperations, context.channel.remoteAddress)
+    var origin = HTTPRequest("", "", peer: PeerAddress(host: address?.ipAddress ?? "?", port: address?.port ?? 0))
+    origin.isSecure = security?.isSecure ?? false
+    guard !isHTTP2 else {
+      // The socket lives on where that has succeeded.
+      _ = try? pipeline.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { descriptor in
+        try connections.adopt(
+          descriptor, tls: security?.release(), origin: origin, early: Array(early.readableBytesView))
       }
+      return context.close(promise: nil)
+    }
+    do {
+      try pipeline.configureHTTPServerPipeline(withPipeliningAssistance: true)
+      try pipeline.addHandler(HTTP1Connection(connections.routes, origin: origin))
     } catch { return context.close(promise: nil) }
     context.fireChannelRead(wrapInboundOut(early))
     pipeline.removeHandler(context: context, promise: nil)

@@ -2,22 +2,22 @@ import Foundation
 import Platform
 
 /// A blocking socket without anything in between, which can also misbehave.
-final class RawClient {
-  let descriptor: Int32
+package final class RawClient {
+  package let descriptor: Int32
   private var isOpen = true
 
   private init(_ descriptor: Int32) { self.descriptor = descriptor }
 
-  static func unconnected() -> RawClient { RawClient(socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)) }
+  package static func unconnected() -> RawClient { RawClient(socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)) }
 
-  convenience init(_ address: SocketAddress) throws {
+  package convenience init(_ address: SocketAddress) throws {
     self.init(socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0))
     try connect(address)
   }
 
   deinit { close() }
 
-  func connect(_ address: SocketAddress) throws {
+  package func connect(_ address: SocketAddress) throws {
     var raw = sockaddr_in()
     raw.sin_family = sa_family_t(AF_INET)
     raw.sin_port = address.port.bigEndian
@@ -30,9 +30,9 @@ final class RawClient {
     if code != 0 { throw NetworkError(errno: errno, operation: "connect to", address: "\(address)") }
   }
 
-  func write(_ bytes: [UInt8]) { _ = Glibc.send(descriptor, bytes, bytes.count, Int32(MSG_NOSIGNAL)) }
+  package func write(_ bytes: [UInt8]) { _ = Glibc.send(descriptor, bytes, bytes.count, Int32(MSG_NOSIGNAL)) }
 
-  func read(_ count: Int) -> [UInt8] {
+  package func read(_ count: Int) -> [UInt8] {
     var bytes: [UInt8] = []
     var piece = [UInt8](repeating: 0, count: 65536)
     while bytes.count < count {
@@ -43,16 +43,16 @@ final class RawClient {
     return bytes
   }
 
-  func readToEnd() -> [UInt8] { read(.max) }
-  func shutWriting() { shutdown(descriptor, Int32(SHUT_WR)) }
+  package func readToEnd() -> [UInt8] { read(.max) }
+  package func shutWriting() { shutdown(descriptor, Int32(SHUT_WR)) }
 
-  func reset() {
+  package func reset() {
     var now = linger(l_onoff: 1, l_linger: 0)
     setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &now, socklen_t(MemoryLayout<linger>.size))
     close()
   }
 
-  func close() {
+  package func close() {
     guard isOpen else { return }
     isOpen = false
     Glibc.close(descriptor)

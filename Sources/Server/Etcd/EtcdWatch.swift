@@ -1,33 +1,6 @@
 internal import Platform
 internal import Synchronization
 
-// Watches, and what they are told. EtcdHub.swift brings the two together.
-
-/// A change of a key.
-struct EtcdEvent: Sendable {
-  var revision: Int64
-  var key: [UInt8]
-  var isDeletion: Bool
-  var told: EtcdPrepared
-  /// The same with the key's former state, where there was one and somebody wants it.
-  var toldWithPrevious: EtcdPrepared?
-}
-
-/// What one commit did, with what all who hear of it are told alike.
-struct EtcdCommit: Sendable {
-  var revision: Int64
-  /// In the order of its changes.
-  var events: ArraySlice<EtcdEvent>
-  /// The answer for who wants to hear all of it.
-  var told: EtcdPrepared
-
-  init(_ events: ArraySlice<EtcdEvent>, at revision: Int64, _ node: EtcdNode) {
-    (self.revision, self.events) = (revision, events)
-    let list = EtcdMessage.Value.list(events.map { .prepared($0.told) })
-    told = EtcdPrepared(EtcdMessage(.watchResponse, [("header", node.header(revision)), ("events", list)]))
-  }
-}
-
 /// Somebody who wants to hear of a range of keys.
 final class EtcdWatch: Sendable {
   let id: Int64
@@ -44,10 +17,10 @@ final class EtcdWatch: Sendable {
   /// When it was last told anything, if it `wantsProgress`.
   private let lastWord = Atomic(LinuxClock().bootNanoseconds)
   private let node: EtcdNode
-  let watcher: any EtcdWatcher
+  let watcher: EtcdWatcher
 
   /// - Parameter request: a `watchCreation`.
-  init(_ request: EtcdMessage, id: Int64, _ node: EtcdNode, for watcher: any EtcdWatcher) throws(EtcdError) {
+  init(_ request: EtcdMessage, id: Int64, _ node: EtcdNode, for watcher: EtcdWatcher) throws(EtcdError) {
     self.id = id
     numberInProtobuf = Self.number(id).protobuf
     self.node = node
@@ -92,20 +65,21 @@ final class EtcdWatch: Sendable {
     if wantsProgress, now &- lastWord.load(ordering: .relaxed) >= 600_000_000_000 { tell(revision, []) }
   }
 
-  /// Tells of the events of one commit.
+  /// Tells what it has not heard of the news. False: not now, since its client is congested.
   ///
-  /// - Parameter isInRange: all of them are known to be of its keys.
-  func take(_ commit: EtcdCommit, isInRange: Bool = false) {
-    guard commit.revision > after, !isOver else { return }
-    position.store(commit.revision, ordering: .relaxed)
-    if !wantsPrevious, isInRange && filters.isEmpty || commit.events.allSatisfy(wants) {
-      return tell(commit.told)
+  /// - Parameter isInRange: all of it is known to be of its keys.
+  func take(_ news: EtcdNews, isInRange: Bool = false) -> Bool {
+    let after = after
+    guard news.revisions.upperBound > after, !isOver else { return true }
+    guard !watcher.stream.isCongested else { return false }
+    position.store(news.revisions.upperBound, ordering: .relaxed)
+    if !wantsPrevious, after < news.revisions.lowerBound, isInRange && filters.isEmpty || news.events.allSatisfy(wants)
+    {
+      tell(news.told)
+    } else if case let events = news.events.filter({ $0.revision > after && wants($0) }), !events.isEmpty {
+      tell(news.answer(events.map { wantsPrevious ? $0.toldWithPrevious ?? $0.told : $0.told }))
     }
-    let told = commit.events.filter(wants)
-    guard !told.isEmpty else { return }
-    tell(
-      commit.revision,
-      [("events", .list(told.map { .prepared(wantsPrevious ? $0.toldWithPrevious ?? $0.told : $0.told) }))])
+    return true
   }
 
   private func wants(_ event: EtcdEvent) -> Bool {
