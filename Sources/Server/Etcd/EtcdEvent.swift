@@ -18,7 +18,9 @@ struct EtcdEvent: Sendable {
         ("kv", .message(EtcdMessage(.pair, [("key", .bytes(key)), ("mod_revision", .integer(revision))]))),
       ] : [("kv", pair.told(at: revision))]
     told = EtcdPrepared(EtcdMessage(.event, change))
-    toldWithPrevious = before.map { EtcdPrepared(EtcdMessage(.event, change + [("prev_kv", $0.told(at: pair.modified))])) }
+    toldWithPrevious = before.map {
+      EtcdPrepared(EtcdMessage(.event, change + [("prev_kv", $0.told(at: pair.modified))]))
+    }
   }
 }
 
@@ -56,7 +58,8 @@ extension EtcdSession {
         key: key, value: rows.bytes(row, 3) ?? [], created: rows.integer(row, 4) ?? 0, modified: revision,
         version: rows.integer(row, 5) ?? 0, lease: rows.integer(row, 6) ?? 0)
       // It may be gone already: then it is left out, as etcd does after a compaction.
-      let before = withPrevious ? try? await EtcdKeys(self).read(EtcdRange(key: key), at: revision - 1).pairs.first : nil
+      let before =
+        withPrevious ? try? await EtcdKeys(self).read(EtcdRange(key: key), at: revision - 1).pairs.first : nil
       events.append(EtcdEvent(pair, isDeletion: rows.bytes(row, 3) == nil, before: before))
     }
     return (events, rows.integer(0, 0) ?? revision)

@@ -194,7 +194,7 @@ struct EtcdKeys {
   /// Writes a key, and returns it as it is then.
   @discardableResult
   mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) async throws -> EtcdPair {
-    try await put(putting("VALUES ($1, $2, 1, $3)", key, value, lease), key, value, lease)
+    try await put(putting(Self.plainPut, key, value, lease), key, value, lease)
   }
 
   /// The same under a lease, which must be there.
@@ -203,7 +203,9 @@ struct EtcdKeys {
     try await put(putting(key, value, heldBy: lease), key, value, lease)
   }
 
-  private func put(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws -> EtcdPair {
+  private func put(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws
+    -> EtcdPair
+  {
     let done = try await session.run([statement])[0]
     guard !done.rows.isEmpty else { throw EtcdError.leaseNotFound }
     return EtcdPair(
@@ -214,22 +216,29 @@ struct EtcdKeys {
   /// The statement that writes a key, if there is the lease; it has a row then. It has the lease stay until the transaction ends:
   /// see `revoke`.
   mutating func putting(_ key: [UInt8], _ value: [UInt8], heldBy lease: Int64) -> EtcdStatement {
-    putting("SELECT $1, $2, 1, id FROM (SELECT id FROM etcd.lease WHERE id = $3 FOR SHARE) held", key, value, lease)
+    putting(Self.heldPut, key, value, lease)
   }
 
-  private mutating func putting(_ row: String, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) -> EtcdStatement {
+  private mutating func putting(_ text: String, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) -> EtcdStatement {
     changes += 1
-    return EtcdStatement(
-      """
-      WITH put AS (
-        INSERT INTO etcd.kv AS k (key, value, version, lease) \(row)
-        ON CONFLICT (key) DO UPDATE SET value = excluded.value, lease = excluded.lease, version = k.version + 1,
-          created = coalesce(k.created, k.synod_version)
-        RETURNING *)
-      INSERT INTO etcd.event (transaction, number, key, value, created, version, lease)
-      SELECT $4, $5, key, value, created, version, lease FROM put
-      RETURNING created, version, pg_notify('etcd', transaction::text)
-      """, [.bytes(key), .bytes(value), .integer(lease), .integer(transaction), .integer(changes)])
+    return EtcdStatement(text, [.bytes(key), .bytes(value), .integer(lease), .integer(transaction), .integer(changes)])
+  }
+
+  private static let plainPut = text(ofPutting: "VALUES ($1, $2, 1, $3)")
+  private static let heldPut = text(
+    ofPutting: "SELECT $1, $2, 1, id FROM (SELECT id FROM etcd.lease WHERE id = $3 FOR SHARE) held")
+
+  private static func text(ofPutting row: String) -> String {
+    """
+    WITH put AS (
+      INSERT INTO etcd.kv AS k (key, value, version, lease) \(row)
+      ON CONFLICT (key) DO UPDATE SET value = excluded.value, lease = excluded.lease, version = k.version + 1,
+        created = coalesce(k.created, k.synod_version)
+      RETURNING *)
+    INSERT INTO etcd.event (transaction, number, key, value, created, version, lease)
+    SELECT $4, $5, key, value, created, version, lease FROM put
+    RETURNING created, version, pg_notify('etcd', transaction::text)
+    """
   }
 
   /// Deletes the keys that a condition names; returns how many.

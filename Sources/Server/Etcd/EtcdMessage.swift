@@ -33,7 +33,9 @@ package struct EtcdMessage: Sendable {
 
   package init(_ type: EtcdMessageType, _ fields: [(String, Value?)] = []) {
     self.type = type
-    self.fields = fields.compactMap { name, value in value.map { (name, $0) } }
+    self.fields = []
+    self.fields.reserveCapacity(fields.count)
+    for case (let name, let value?) in fields { self.fields.append((name, value)) }
     assert(self.fields.allSatisfy { type.field($0.name) != nil }, "\(type.name) has no such field: \(fields)")
   }
 

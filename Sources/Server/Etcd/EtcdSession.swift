@@ -130,8 +130,8 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   /// Why nothing can be asked any more.
   private var end: WireReport?
   let hasEnded = Atomic(false)
-  /// Statements that the server knows, by their text: to plan one takes longer than to run it.
-  private var names: [String: String] = [:]
+  /// Statements that the server knows: to plan one takes longer than to run it. To hash a text takes longer than to search these.
+  private var names: [(text: String, name: String)] = []
   private var nameCount = 0
   /// Under which the statement is parsed that runs.
   private var newName = ""
@@ -162,7 +162,8 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
     guard session.isReady, let statement, !isAsked else { return }
     isAsked = true
     (rows, failure) = (EtcdRows(), nil)
-    let known = names[statement.text]
+    let size = statement.text.utf8.count
+    let known = names.first { $0.text.utf8.count == size && $0.text == statement.text }?.name
     newName = known == nil ? name(for: statement.text) : ""
     do throws(WireError) {
       try session.execute(
@@ -193,7 +194,7 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   private func settle() {
     guard isAsked, let question else { return }
     if let failure { return answer(.failure(failure)) }
-    if !newName.isEmpty, let text = statement?.text { names[text] = newName }
+    if !newName.isEmpty, let text = statement?.text { names.append((text, newName)) }
     results.append(rows)
     isAsked = false
     if results.count == question.statements.count { answer(.success(Array(results.dropFirst(hasBegun ? 1 : 0)))) }
@@ -225,7 +226,10 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
       rows.rows.append(row)
     case .error(let report): failure = failure ?? report
     case .parameter("synod.session_token", let token):
-      rows.version = token.split(separator: ":").last.flatMap { Int64($0) }
+      // The digits behind the cluster's name.
+      rows.version = token.utf8.lastIndex(of: UInt8(ascii: ":")).flatMap {
+        Int64(token[token.utf8.index(after: $0)...])
+      }
     case .notification: heard?()
     case .copyIn: session.copyFail("no statement of the gateway copies")
     case .read, .disconnect, .columns, .complete, .empty, .suspended, .parameterTypes, .copyOut, .copyData, .copyDone,

@@ -32,7 +32,7 @@ final class HTTP1Connection: ChannelInboundHandler {
       var request = origin
       request.method = head.method.rawValue
       request.aim(at: head.uri)
-      for (name, value) in head.headers { request.add(name, value) }
+      for (name, value) in head.headers { request.add(name.lowercased(), value) }
       (self.head, arrival) = (head, HTTPRoutes.Arrival(request))
     case .body(let piece): arrival?.add(piece.readableBytesView)
     case .end:

@@ -141,7 +141,10 @@ final class HTTP2Session {
     }
   }
 
-  private func headBegins() { (request, headSizeBytes) = (origin, 0) }
+  private func headBegins() {
+    (request, headSizeBytes) = (origin, 0)
+    request.fields.reserveCapacity(6)
+  }
 
   private func field(_ name: UnsafeBufferPointer<UInt8>, _ value: UnsafeBufferPointer<UInt8>) -> Bool {
     // As RFC 9113 counts, in section 6.5.2.

@@ -46,10 +46,9 @@ package struct HTTPRequest: Sendable {
     (path, query) = (String(target[..<mark]), String(target[target.utf8.index(after: mark)...]))
   }
 
-  /// Adds a field of the head.
+  /// Adds a field of the head, whose name is in small letters.
   mutating func add(_ name: String, _ value: String) {
-    let name = name.lowercased()
-    fields[name] = fields[name].map { $0 + ", " + value } ?? value
+    if let first = fields.updateValue(value, forKey: name) { fields[name] = first + ", " + value }
   }
 
   /// The value of `name` in the query, with its percent signs resolved.
@@ -127,7 +126,7 @@ package final class HTTPServer: Sendable {
     self.connections = connections
     do {
       channel = try ServerBootstrap(group: group)
-        .serverChannelOption(.backlog, value: 64)
+        .serverChannelOption(.backlog, value: 1024)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
         .childChannelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {

@@ -8,7 +8,9 @@ import Testing
 @Suite struct PairTests {
   private final class Ear: StreamHandler, Sendable {
     let heard = Collector()
-    func received(_ bytes: RawSpan, _ connection: StreamConnection) { heard.append(bytes.withUnsafeBytes { Array($0) }) }
+    func received(_ bytes: RawSpan, _ connection: StreamConnection) {
+      heard.append(bytes.withUnsafeBytes { Array($0) })
+    }
     func closed(_ reason: CloseReason, _ connection: StreamConnection) { heard.end(reason) }
   }
 
