@@ -179,10 +179,10 @@ import Testing
   /// Somebody watches by JSON and takes nothing from its socket: the others hear everything, and so does it when it reads.
   @Test func whoDoesNotReadHoldsUpNobody() async throws {
     let etcd = try Gateway()
-    let silent = try RawClient(SocketAddress(literal: "127.0.0.1", port: UInt16(etcd.http.port)))
     let start = try await etcd.put("begin", "")
     let wish = #"{"create_request":{"key":"Yg==","start_revision":"\#(start)"}}"#
     let request = "POST /v3/watch HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: \(wish.utf8.count)\r\n\r\n\(wish)"
+    let silent = try RawClient(SocketAddress(literal: "127.0.0.1", port: UInt16(etcd.http.port)))
     silent.write(Array(request.utf8))
     let method = "etcdserverpb.Watch/Watch"
     let other = try await etcd.client.begin(method)

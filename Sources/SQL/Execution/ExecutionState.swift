@@ -94,9 +94,9 @@ protocol StatementServices: AnyObject {
   /// How the rows of those tables are read, by where they are stored.
   func shapes(of table: TableDescriptor) throws(SQLError) -> [UInt32: RowShape]
   /// Runs the checks that waited for the end of the statement, and keeps the deferred ones for the commit.
-  func check(_ pending: [PendingCheck], _ transaction: Transaction) throws(SQLError)
-  /// Drops those that need not wait, in the middle of a statement.
-  func shorten(_ pending: PendingChecks, _ transaction: Transaction) throws(SQLError)
+  func check(_ pending: CheckQueue, _ transaction: Transaction) throws(SQLError)
+  /// In the middle of a statement: drops those that need not wait, if it `mayDrop` any, and moves many to a file.
+  func shorten(_ pending: PendingChecks, mayDrop: Bool, _ transaction: Transaction) throws(SQLError)
   /// Calls a function of the user's: types of the arguments where the function is polymorphic.
   func call(
     _ routine: Routine, _ types: [SQLType], _ arguments: Arguments, into arena: Arena
@@ -145,6 +145,10 @@ final class ExecutionState: EvaluationHost {
   var takesLocks = false
   /// Whether functions of the user's may write while it runs: it reads what was before it.
   var isViewed = false
+  /// What waits for its end.
+  let checks = PendingChecks()
+  /// Whether a part of it writes under policies.
+  var hasPolicies = false
   private let parameterArena = Arena(initialBytes: 256)
   // Unsafe: the session owns its statements and their states. A checked reference would be counted at every use.
   private unowned(unsafe) let session: any StatementServices
@@ -241,6 +245,7 @@ final class ExecutionState: EvaluationHost {
     for subplan in subplans { subplan.close() }
     for common in commons { common.forget() }
     if !systemRows.isEmpty { systemRows = [:] }
+    if !checks.queue.isEmpty { _ = checks.take() }
   }
 
   func rows(of relation: SystemRelation, for source: RowSource) throws(SQLError) -> [[Datum]] {

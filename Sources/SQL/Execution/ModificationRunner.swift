@@ -23,7 +23,7 @@ final class ModificationRunner {
   private(set) var target: WrittenTable
   private let members: TableMembers?
   var writer: TableWriter { target.writer }
-  /// What waits for the end of the statement.
+  /// What waits for the end of the statement, whose runner sees to it.
   private let pending: PendingChecks
   let evaluator: EvaluatingSource
   private let named: WrittenTable
@@ -72,7 +72,7 @@ final class ModificationRunner {
     let writer = try state.services.writer(bound.table)
     target = WrittenTable(bound.table, in: bound.table, writer, hasTriggers: hasTriggers)
     named = target
-    pending = writer.checks
+    pending = state.checks
     evaluator = EvaluatingSource(state)
     returning = try compile(bound.returning.map(\.expression))
     output = ValueBuffer(returning.count)
@@ -85,6 +85,7 @@ final class ModificationRunner {
     }
     self.checks = checks
     policies = try CompiledPolicies(bound)
+    if policies != nil { state.hasPolicies = true }
     var update: BoundUpdate?
     var conflict: BoundInsert.Conflict?
     var clauses: MergeClauses?
@@ -162,7 +163,6 @@ final class ModificationRunner {
     isViewed = isPart || state.isViewed
     target = named
     named.writer.checks = pending
-    _ = pending.take()
     try beginTriggers()
     defer {
       triggers = nil
@@ -197,13 +197,9 @@ final class ModificationRunner {
         }
       }
     }
-    if let triggers { for event in events.reversed() { triggers.end(event, &pending.list) } }
-    let checks = pending.take()
+    if let triggers { for event in events.reversed() { triggers.end(event, &pending.queue) } }
     state.services.rowsChanged(planned.bound.table.storage, by: named.writer.takeDelta())
     members?.finish()
-    if !checks.isEmpty {
-      try writing { () throws(SQLError) in unsafe try state.services.check(checks, state.transaction) }
-    }
     return count
   }
 
@@ -247,7 +243,7 @@ final class ModificationRunner {
   @inline(__always)
   func after(_ event: TriggerKind, old: ValueBuffer?, new: ValueBuffer?) throws(SQLError) {
     guard let triggers = target.triggers else { return }
-    unsafe try triggers.after(event, old: old, new: new, &pending.list, &evaluator.context)
+    unsafe try triggers.after(event, old: old, new: new, &pending.queue, &evaluator.context)
   }
 
   // MARK: Tables with members
@@ -363,9 +359,12 @@ final class ModificationRunner {
 
   /// Changes what stands in the frame; false if nothing was to be done.
   private func change() throws(SQLError) -> Bool {
-    // Where rows refer to those of their own table, a row that is there may be one that the statement is about to change.
-    if pending.isLong, !named.writer.refersToItself || events == [.insert] {
-      try writing { () throws(SQLError) in unsafe try state.services.shorten(pending, state.transaction) }
+    if pending.isLong {
+      // A referenced row that is there may be one that the statement is about to change: in another part, or in the same table.
+      let mayDrop = !isPart && (!named.writer.refersToItself || events == [.insert])
+      try writing { () throws(SQLError) in
+        unsafe try state.services.shorten(pending, mayDrop: mayDrop, state.transaction)
+      }
     }
     evaluator.arena.reset()
     switch kind {

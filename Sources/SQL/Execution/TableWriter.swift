@@ -16,45 +16,6 @@ internal import Values
 //    a key there is unique if the transaction has not put it already, and needs no lock.
 // 4. What must hold only at the end of the statement (foreign keys) is queued in `pending`.
 
-/// A check that waits for the end of the statement (or of the transaction).
-struct PendingCheck {
-  enum Kind {
-    /// The values of a foreign key must be in the referenced table.
-    case reference(TableDescriptor, ForeignKey, [Datum])
-    /// Rows that refer to a key that is gone or changed.
-    case referenced(TableDescriptor, CatalogSnapshot.Reference, old: [Datum], new: [Datum]?)
-    /// A trigger that fires after the statement.
-    case trigger(PendingTrigger)
-    /// The values of a unique constraint that can be deferred must be those of one row.
-    case unique(TableDescriptor, IndexDescriptor, [Datum])
-  }
-  var kind: Kind
-  var isDeferred: Bool
-}
-
-/// What waits for the end of a statement, in order: one list for all tables that it writes to.
-final class PendingChecks {
-  var list: [PendingCheck] = []
-  /// How many were left when the list was shortened last.
-  private var keptCount = 0
-
-  /// Whether it is time to `shorten` it: each check is looked at twice on average, at most.
-  var isLong: Bool { list.count >= max(4096, 2 * keptCount) }
-
-  func shorten(dropping isDone: (PendingCheck) throws(SQLError) -> Bool) throws(SQLError) {
-    var kept: [PendingCheck] = []
-    for check in list where try !isDone(check) { kept.append(check) }
-    list = kept
-    keptCount = kept.count
-  }
-
-  /// All of them; then there are none.
-  func take() -> [PendingCheck] {
-    defer { (list, keptCount) = ([], 0) }
-    return list
-  }
-}
-
 /// What became of an insert under ON CONFLICT.
 enum InsertOutcome {
   case inserted
@@ -93,9 +54,9 @@ final class TableWriter {
   /// Which of the table (first) and its indexes are the transaction's own: for this transaction, with so many spaces.
   @exclusivity(unchecked) private var own: (transaction: UInt64, spaces: Int, isOwn: [Bool]) = (0, 0, [])
   /// Checks for the end of the statement.
-  var pending: [PendingCheck] {
-    get { checks.list }
-    _modify { yield &checks.list }
+  var pending: CheckQueue {
+    get { checks.queue }
+    _modify { yield &checks.queue }
   }
   var checks = PendingChecks()
   /// Rows inserted less rows deleted.

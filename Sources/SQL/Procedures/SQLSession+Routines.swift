@@ -249,7 +249,7 @@ extension SQLSession {
     routines.depth += 1
     // Its statements are none of a foreign key's, though one may have called it.
     let (outerDepth, outerLate) = (referenceDepth, lateTriggers)
-    (referenceDepth, lateTriggers) = (0, [])
+    (referenceDepth, lateTriggers) = (0, CheckQueue())
     let mayTerminate = routines.termination.isAllowed
     if let routine, !routine.mayTerminate { routines.termination.isAllowed = false }
     defer {

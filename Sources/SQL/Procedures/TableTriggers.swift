@@ -264,12 +264,12 @@ final class TriggerRunner {
     transitions[event.rawValue] = rows
   }
 
-  func end(_ event: TriggerKind, _ pending: inout [PendingCheck]) {
+  func end(_ event: TriggerKind, _ pending: inout CheckQueue) {
     for entry in matching(event) { queue(entry, event, old: nil, new: nil, &pending) }
   }
 
   private func queue(
-    _ entry: TableTriggers.Entry, _ event: TriggerKind, old: [Datum]?, new: [Datum]?, _ pending: inout [PendingCheck]
+    _ entry: TableTriggers.Entry, _ event: TriggerKind, old: [Datum]?, new: [Datum]?, _ pending: inout CheckQueue
   ) {
     let trigger = PendingTrigger(
       triggers, entry, event, old: old, new: new, transitions: transitions[event.rawValue])
@@ -316,7 +316,7 @@ final class TriggerRunner {
 
   /// Notes the row for AFTER ROW and for transition tables.
   func after(
-    _ event: TriggerKind, old: ValueBuffer?, new: ValueBuffer?, _ pending: inout [PendingCheck],
+    _ event: TriggerKind, old: ValueBuffer?, new: ValueBuffer?, _ pending: inout CheckQueue,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
     try collect(event, old: old, new: new)

@@ -311,7 +311,7 @@ final class BulkInsert {
       unsafe try writer.insert(row, transaction, &evaluator.context)
     }
     count += 1
-    if writer.checks.isLong { try session.shorten(writer.checks, transaction) }
+    if writer.checks.isLong { try session.shorten(writer.checks, mayDrop: true, transaction) }
     try session.checkInterrupt()
   }
 

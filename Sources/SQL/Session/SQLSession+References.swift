@@ -13,27 +13,25 @@ internal import Values
 
 extension SQLSession {
   /// Runs checks, and the actions of foreign keys, until none is left.
-  func runChecks(_ checks: [PendingCheck], _ transaction: Transaction) throws(SQLError) {
+  func runChecks(_ checks: CheckQueue, _ transaction: Transaction) throws(SQLError) {
     try freshSnapshot()
+    defer { if referenceDepth == 0 { lateTriggers = CheckQueue() } }
     var queue = checks
-    var place = 0
-    while place < queue.count {
-      try checkInterrupt()
-      defer {
-        place += 1
-        // What a foreign key's action fires comes after all that the statement itself fires.
-        if referenceDepth == 0, !lateTriggers.isEmpty {
-          queue += lateTriggers
-          lateTriggers = []
-        }
-      }
-      switch queue[place].kind {
-      case .reference(let table, let key, let values): try require(table, key, values, transaction)
-      case .referenced(let table, let reference, let old, let new):
-        try referenced(table, reference, old, new, transaction)
-      case .trigger(let trigger): try fire(trigger)
-      case .unique(let table, let index, let values): try requireSingle(table, index, values, transaction)
-      }
+    while !queue.isEmpty {
+      try queue.forEach { (check) throws(SQLError) in try run(check, transaction) }
+      guard referenceDepth == 0 else { return }
+      // What a foreign key's action fires comes after all that the statement itself fires.
+      (queue, lateTriggers) = (lateTriggers, CheckQueue())
+    }
+  }
+
+  private func run(_ check: PendingCheck, _ transaction: Transaction) throws(SQLError) {
+    try checkInterrupt()
+    switch check.kind {
+    case .reference(let table, let key, let values): try require(table, key, values, transaction)
+    case .referenced(let table, let reference, let old, let new): try referenced(table, reference, old, new, transaction)
+    case .trigger(let trigger): try fire(trigger)
+    case .unique(let table, let index, let values): try requireSingle(table, index, values, transaction)
     }
   }
 
@@ -49,19 +47,21 @@ extension SQLSession {
   /// A load would keep a check for each of its rows. But a referenced row that is there, and locked, stays; should this
   /// transaction itself take it away, the referenced side finds who refers to it. Of the other checks one is enough for each key.
   /// Those lock nothing yet: another session may be about to bring the row, or, before a commit, to replace it.
-  func shorten(_ pending: PendingChecks, _ transaction: Transaction) throws(SQLError) {
+  func shorten(_ pending: PendingChecks, mayDrop: Bool, _ transaction: Transaction) throws(SQLError) {
     let isReplica = isReplica
     var awaited: Set<AwaitedRow> = []
     try pending.shorten { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica { return check.isReference }
-      guard case .reference(let table, let key, let values) = check.kind else { return false }
+      guard mayDrop, case .reference(let table, let key, let values) = check.kind else { return false }
       if !isDeferred(check), let parent = try catalog().tables[key.referencedTable],
         try holdsReferenced(parent, key, values, locksMissing: false, transaction)
       {
         return true
       }
       return !awaited.insert(AwaitedRow(table: table.id, key: key.id, values: values)).inserted
+    } _: { (queue) throws(SQLError) in
+      try stow(&queue)
     }
   }
 

@@ -32,7 +32,7 @@ extension SQLSession {
         case .refused(let failure): throw SQLError(failure)
         case .again: break
         }
-        deferredChecks.removeLast(deferredChecks.count - checks)
+        deferredChecks.truncate(to: checks)
         notifications?.goBack(to: notified)
         try checkInterrupt()
       }

@@ -51,7 +51,7 @@ extension SQLSession {
     savepoints.removeSubrange((index + 1)...)
     if !rowChanges.isEmpty { returnRows(to: savepoints[index].rowChanges) }
     // Checks of rows that are gone.
-    deferredChecks.removeLast(max(0, deferredChecks.count - savepoints[index].deferredCount))
+    deferredChecks.truncate(to: savepoints[index].deferredCount)
     notifications?.goBack(to: savepoints[index].notifications)
     demandedFences.removeLast(max(0, demandedFences.count - savepoints[index].fenceCount))
   }

@@ -162,39 +162,36 @@ extension SQLSession: StatementServices {
 
   // MARK: Foreign keys
 
-  func check(_ pending: [PendingCheck], _ transaction: Transaction) throws(SQLError) {
+  func check(_ pending: CheckQueue, _ transaction: Transaction) throws(SQLError) {
     let isReplica = isReplica
-    var now: [PendingCheck] = []
-    for check in pending {
-      if isReplica, check.isReference { continue }
+    var now = CheckQueue()
+    try pending.forEach { (check) throws(SQLError) in
+      try checkInterrupt()
+      if isReplica, check.isReference { return }
       if referenceDepth > 0, check.isTrigger, !check.isDeferred {
-        lateTriggers.append(check)
-        continue
+        try add(check, to: &lateTriggers)
+      } else if isDeferred(check) {
+        try add(check, to: &deferredChecks)
+      } else {
+        try add(check, to: &now)
       }
-      if isDeferred(check) { deferredChecks.append(check) } else { now.append(check) }
     }
     guard !now.isEmpty else { return }
     try runChecks(now, transaction)
   }
-}
 
-extension PendingCheck {
-  /// The constraint's name and whether it can be deferred.
-  var constraint: (String, Bool) {
-    switch kind {
-    case .reference(_, let key, _): (key.name, key.deferrable)
-    case .referenced(_, let reference, _, _): (reference.key.name, reference.key.deferrable)
-    case .trigger(let trigger): (trigger.entry.descriptor.name, trigger.entry.descriptor.deferrable)
-    case .unique(_, let index, _): (index.name, true)
+  private func add(_ check: PendingCheck, to queue: inout CheckQueue) throws(SQLError) {
+    queue.append(check)
+    if queue.isLarge { try stow(&queue) }
+  }
+
+  /// Moves the checks that are in memory to a temporary file, if there can be one.
+  func stow(_ queue: inout CheckQueue) throws(SQLError) {
+    try queue.spill {
+      guard database.options.temporaryDirectory != nil else { return nil }
+      return KeptRows(width: 1, limitBytes: 1 << 20) { [unowned self] () throws(SQLError) in try temporaryFile() }
     }
   }
-  var isReference: Bool {
-    switch kind {
-    case .reference, .referenced: true
-    case .unique, .trigger: false
-    }
-  }
-  var isTrigger: Bool { if case .trigger = kind { true } else { false } }
 }
 
 /// Names of relations and roles for reg* types, through the session's catalog.

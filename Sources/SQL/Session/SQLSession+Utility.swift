@@ -221,7 +221,7 @@ extension SQLSession {
     if !deferred {
       // What was deferred until now is checked at once.
       let checks = deferredChecks
-      deferredChecks = []
+      deferredChecks = CheckQueue()
       if let transaction, !checks.isEmpty { try check(checks, transaction) }
     }
     return "SET CONSTRAINTS"

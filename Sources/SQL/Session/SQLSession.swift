@@ -82,7 +82,7 @@ package final class SQLSession {
   var unrevertedChanges: UInt64 = 0
   @safe @exclusivity(unchecked) var portals = Portals()
   @safe @exclusivity(unchecked) var cursors: [String: Cursor] = [:]
-  @safe @exclusivity(unchecked) var deferredChecks: [PendingCheck] = []
+  @safe @exclusivity(unchecked) var deferredChecks = CheckQueue()
   @safe @exclusivity(unchecked) var constraintModes: [String: Bool] = [:]
   /// Under which the transaction has changed tables that demand it: see FenceTrigger.swift.
   @safe @exclusivity(unchecked) var demandedFences: [Fence] = []
@@ -114,7 +114,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var routines = RoutineState()
   var tableTriggers: [ObjectID: TableTriggers] = [:]
   /// Triggers that the actions of foreign keys have fired.
-  @safe @exclusivity(unchecked) var lateTriggers: [PendingCheck] = []
+  @safe @exclusivity(unchecked) var lateTriggers = CheckQueue()
   /// Messages that functions gave: what the client was told cannot be told again.
   var noticesGiven = 0
   /// Whether a statement that reads or writes ran in the transaction.
@@ -293,7 +293,7 @@ package final class SQLSession {
   func runDeferredChecks(_ transaction: Transaction) throws(SQLError) {
     if deferredChecks.isEmpty { return }
     let checks = deferredChecks
-    deferredChecks = []
+    deferredChecks = CheckQueue()
     try runChecks(checks, transaction)
   }
 
@@ -364,7 +364,7 @@ package final class SQLSession {
     }
     if !localSettings.isEmpty { localSettings = [:] }
     knownLargeObjects?.closeAll()
-    if !deferredChecks.isEmpty { deferredChecks = [] }
+    if !deferredChecks.isEmpty { deferredChecks = CheckQueue() }
     if !constraintModes.isEmpty { constraintModes = [:] }
     if !demandedFences.isEmpty { demandedFences = [] }
     if notifications != nil { forgetNotifications() }
@@ -457,10 +457,7 @@ package final class SQLSession {
   /// - Throws: 55006 where a statement that is not over reads or writes the table, or triggers wait with its rows: they would
   ///   go on with what the table was.
   func requireUnused(_ table: TableDescriptor, for verb: String) throws(SQLError) {
-    let hasTriggers = deferredChecks.contains { check in
-      if case .trigger(let pending) = check.kind { pending.triggers.table.id == table.id } else { false }
-    }
-    guard !hasTriggers else {
+    guard !deferredChecks.hasTrigger(of: table.id) else {
       throw SQLError(
         SQLState(rawValue: "55006"), "cannot \(verb) \"\(table.name)\" because it has pending trigger events",
         hint: "SET CONSTRAINTS ALL IMMEDIATE runs them.")

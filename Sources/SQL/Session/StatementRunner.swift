@@ -100,11 +100,13 @@ final class StatementRunner {
         throw error
       }
       source.close()
+      try runChecks()
       return CommandTag.select(count)
     case .modification(let runner):
       runner.forget()
       let count = unsafe try runner.run(row)
       try finishCommonTables()
+      try runChecks()
       switch plan.body {
       case .modification(let modification):
         switch modification.bound.kind {
@@ -170,6 +172,16 @@ final class StatementRunner {
     evaluator.arena.reset()
     for index in outputs.indices { output[index] = unsafe try outputs[index].value(state.frame, &evaluator.context) }
     return true
+  }
+
+  /// Foreign keys and AFTER triggers see what all parts have done.
+  @inline(__always)
+  private func runChecks() throws(SQLError) {
+    guard !state.checks.queue.isEmpty, let transaction = unsafe state.transaction else { return }
+    let checks = state.checks.take()
+    do throws(SQLError) {
+      try transaction.outsideView { () throws(SQLError) in try state.services.check(checks, transaction) }
+    } catch { throw state.hasPolicies ? error.withoutRows : error }
   }
 
   /// Data-modifying common tables run even if nobody reads them.

@@ -64,7 +64,8 @@ import Testing
       let line = try StreamConnection.pair(on: group.next(), near: Ear()) { _ in
         TestHandler { $0.onOpened = { $0.pauseReading() } }
       }
-      let (done, kept) = (Tally(), Mutex(0))
+      let done = Tally()
+      let kept = Mutex(0)
       line.execute {
         for _ in 0..<8192 { line.send([UInt8](repeating: 7, count: 1024)) }
         kept.withLock { $0 = line.bufferedBytes }

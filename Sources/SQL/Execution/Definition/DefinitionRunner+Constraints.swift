@@ -496,7 +496,7 @@ extension DefinitionRunner {
 
   /// Checks every row of `table` against a new foreign key.
   func validate(_ key: ForeignKey, _ table: TableDescriptor, _ parent: TableDescriptor) throws(SQLError) {
-    var checks: [PendingCheck] = []
+    var checks = CheckQueue()
     let session = self.session
     let transaction = self.transaction
     try forEachRow(table) { (row, _) throws(SQLError) in
@@ -507,7 +507,7 @@ extension DefinitionRunner {
         PendingCheck(kind: .reference(table, key, values.map { Datum($0) }), isDeferred: false))
       if checks.count >= 1024 {
         try session.runChecks(checks, transaction)
-        checks.removeAll(keepingCapacity: true)
+        checks = CheckQueue()
       }
     }
     try session.runChecks(checks, transaction)

@@ -360,7 +360,7 @@ extension DefinitionRunner {
       try deleteAll(table.storage)
       for index in table.secondaryIndexes { try deleteAll(index.storage) }
     }
-    var pending: [PendingCheck] = []
+    var pending = CheckQueue()
     for runner in runners { runner.end(.truncate, &pending) }
     if !pending.isEmpty { try session.check(pending, transaction) }
     return "TRUNCATE TABLE"
