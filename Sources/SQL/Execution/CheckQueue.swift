@@ -4,7 +4,7 @@ internal import Values
 // Checks and triggers that wait, in their order. A statement may have some for each of fifty million rows: the older ones lie in a
 // temporary file, as a run of single values,
 //
-//   the number of a pattern · the old values · the new values        the pattern is a check like it, and says how many there are
+//   the number of a pattern · the old values · the new values        the pattern has the rule, and says how many there are
 
 /// A queue of checks.
 struct CheckQueue {
@@ -38,7 +38,9 @@ struct CheckQueue {
   /// Keeps the first `kept`.
   mutating func truncate(to kept: Int) {
     var excess = count - kept
-    while excess > 0, let last = recent.popLast() { (excess, recentSizeBytes) = (excess - 1, recentSizeBytes - last.sizeBytes) }
+    while excess > 0, let last = recent.popLast() {
+      (excess, recentSizeBytes) = (excess - 1, recentSizeBytes - last.sizeBytes)
+    }
     while excess > 0, let last = parts.popLast() {
       if last.count > excess { parts.append(Part(file: last.file, count: last.count - excess)) }
       excess -= last.count
@@ -63,28 +65,37 @@ struct CheckQueue {
     for check in recent { try body(check) }
   }
 
-  /// Whether a trigger of the table waits.
-  func hasTrigger(of table: ObjectID) -> Bool {
-    func isIts(_ check: PendingCheck) -> Bool {
-      if case .trigger(let trigger) = check.kind { trigger.triggers.table.id == table } else { false }
-    }
-    return recent.contains(where: isIts)
-      || parts.contains { part in part.file.patterns.contains { $0.first < part.count && isIts($0.check) } }
+  /// Whether any of them has such a rule.
+  func contains(_ isSuch: (CheckRule) -> Bool) -> Bool {
+    recent.contains { isSuch($0.rule) }
+      || parts.contains { part in part.file.patterns.contains { $0.first < part.count && isSuch($0.rule) } }
   }
 }
 
 private final class CheckFile {
   struct Pattern {
-    /// Without values.
-    var check: PendingCheck
-    var counts: (old: Int?, new: Int?)
-    /// The place of the first that is like it.
+    var rule: CheckRule
+    var shape: Shape
+    /// The place of the first check that has it.
     var first: Int
+  }
+  struct Shape: Hashable {
+    /// The rule; but a trigger has a new one in each statement, of which there may be millions, too.
+    var origin: ObjectIdentifier
+    var event: UInt8?
+    var counts: SIMD2<Int>
+
+    init(_ check: PendingCheck) {
+      let trigger = check.rule.trigger.flatMap { $0.transitions == nil ? $0 : nil }
+      origin = trigger.map { ObjectIdentifier($0.entry) } ?? ObjectIdentifier(check.rule)
+      event = trigger?.event.rawValue
+      counts = [check.old?.count ?? -1, check.new?.count ?? -1]
+    }
   }
 
   private let values: KeptRows
   private(set) var patterns: [Pattern] = []
-  private var numbers: [PendingCheck.Shape: Int] = [:]
+  private var numbers: [Shape: Int] = [:]
   private(set) var count = 0
 
   init(_ values: KeptRows) { self.values = values }
@@ -92,85 +103,46 @@ private final class CheckFile {
   /// Where it fails, the file's count is one that no part has.
   func append(_ checks: [PendingCheck]) throws(SQLError) {
     let arena = Arena()
+    func add(_ datum: Datum) throws(SQLError) {
+      try values.addRow()
+      values.set(0, datum.value(in: arena))
+    }
     for check in checks {
       arena.reset()
-      let (old, new) = check.values
-      let number = number(of: check)
-      count += 1
-      for datum in [.int(Int64(number))] + (old ?? []) + (new ?? []) {
-        try values.addRow()
-        values.set(0, datum.value(in: arena))
+      let shape = Shape(check)
+      let number = numbers[shape] ?? patterns.count
+      if number == patterns.count {
+        numbers[shape] = number
+        patterns.append(Pattern(rule: check.rule, shape: shape, first: count))
       }
+      count += 1
+      try add(.int(Int64(number)))
+      for datum in check.old ?? [] { try add(datum) }
+      for datum in check.new ?? [] { try add(datum) }
     }
-  }
-
-  private func number(of check: PendingCheck) -> Int {
-    let shape = check.shape
-    if let known = numbers[shape], patterns[known].check.hasSameDefinitions(as: check) { return known }
-    var bare = check
-    bare.values = (nil, nil)
-    patterns.append(Pattern(check: bare, counts: (shape.oldCount, shape.newCount), first: count))
-    numbers[shape] = patterns.count - 1
-    return patterns.count - 1
   }
 
   func read(first count: Int, _ body: (PendingCheck) throws(SQLError) -> Void) throws(SQLError) {
     let reader = KeptReader(values)
     var place = 0
-    func next(_ count: Int?) throws(SQLError) -> [Datum]? {
-      guard let count else { return nil }
-      defer { place += count }
-      return try (place..<(place + count)).map { (row) throws(SQLError) in Datum(try reader.value(row, 0)) }
+    func next() throws(SQLError) -> Datum {
+      defer { place += 1 }
+      return Datum(try reader.value(place, 0))
+    }
+    func next(_ count: Int) throws(SQLError) -> [Datum]? {
+      count < 0 ? nil : try (0..<count).map { (_) throws(SQLError) in try next() }
     }
     for _ in 0..<count {
-      guard case .int(let number)? = try next(1)?.first, patterns.indices.contains(Int(number)) else {
+      guard case .int(let number) = try next(), patterns.indices.contains(Int(number)) else {
         throw SQLError(.ioError, "a temporary file does not hold what was written to it")
       }
-      var (check, counts) = (patterns[Int(number)].check, patterns[Int(number)].counts)
-      check.values = (try next(counts.old), try next(counts.new))
-      try body(check)
+      let pattern = patterns[Int(number)]
+      try body(PendingCheck(rule: pattern.rule, old: next(pattern.shape.counts.x), new: next(pattern.shape.counts.y)))
     }
   }
 }
 
 extension PendingCheck {
-  /// What tells checks apart beside their values.
-  fileprivate struct Shape: Hashable {
-    enum Origin: Hashable {
-      case reference(table: ObjectID, key: ObjectID)
-      case referenced(table: ObjectID, key: ObjectID)
-      case unique(table: ObjectID, index: ObjectID)
-      case trigger(ObjectIdentifier, event: UInt8, transitions: ObjectIdentifier?)
-    }
-    var origin: Origin
-    var isDeferred: Bool
-    var oldCount: Int?
-    var newCount: Int?
-  }
-
-  fileprivate var shape: Shape {
-    let origin: Shape.Origin =
-      switch kind {
-      case .reference(let table, let key, _): .reference(table: table.id, key: key.id)
-      case .referenced(let table, let reference, _, _): .referenced(table: table.id, key: reference.key.id)
-      case .unique(let table, let index, _): .unique(table: table.id, index: index.id)
-      case .trigger(let own):
-        .trigger(ObjectIdentifier(own.entry), event: own.event.rawValue, transitions: own.transitions.map { .init($0) })
-      }
-    let (old, new) = values
-    return Shape(origin: origin, isDeferred: isDeferred, oldCount: old?.count, newCount: new?.count)
-  }
-
-  /// Of two with one shape: a transaction may have altered the table between them.
-  fileprivate func hasSameDefinitions(as other: PendingCheck) -> Bool {
-    switch (kind, other.kind) {
-    case (.reference(let a, _, _), .reference(let b, _, _)): a.record == b.record
-    case (.unique(let a, let one, _), .unique(let b, let another, _)): a.record == b.record && one == another
-    case (.referenced(let a, let one, _, _), .referenced(let b, let another, _, _)): a.record == b.record && one.key == another.key
-    default: true
-    }
-  }
-
   /// About what it takes in memory.
   fileprivate var sizeBytes: Int {
     func size(_ values: [Datum]?) -> Int {
@@ -181,7 +153,6 @@ extension PendingCheck {
         }
       }
     }
-    let (old, new) = values
     return MemoryLayout<PendingCheck>.stride + size(old) + size(new)
   }
 }

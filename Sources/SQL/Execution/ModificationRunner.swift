@@ -163,12 +163,16 @@ final class ModificationRunner {
     isViewed = isPart || state.isViewed
     target = named
     named.writer.checks = pending
+    _ = writer.takeDelta()
     try beginTriggers()
     defer {
       triggers = nil
       named.triggers = nil
       members?.finish()
       target = named
+      // A kept plan would keep them, too.
+      if !visited.isEmpty { visited = [] }
+      if !changed.isEmpty { changed.removeAll(keepingCapacity: changed.count < 16) }
     }
     var count = 0
     // Where opening fails, too: a join reads one side of itself there.
@@ -518,9 +522,8 @@ final class ModificationRunner {
     if outcome == .unchanged {
       for place in planned.rowPlaces { old[place] = state.frame[base + place] }
       try loadWhole()
-      guard planned.mustMaterialize || isJoined else { return true }
       // The statement itself may have changed the row already: an update changes it once.
-      return unsafe visited.insert(key.array).inserted
+      return unsafe !isJoined || visited.insert(key.array).inserted
     }
     guard
       let latest = unsafe try sqlErrors({ () throws(TransactionError) in
@@ -598,13 +601,6 @@ final class ModificationRunner {
     try after(.delete, old: before, new: nil)
     if members != nil { try collect(.delete, old: old, new: nil) }
     return true
-  }
-
-  /// Forgets which rows were changed; called before every execution.
-  func forget() {
-    visited.removeAll()
-    changed.removeAll()
-    _ = writer.takeDelta()
   }
 }
 

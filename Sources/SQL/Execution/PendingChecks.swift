@@ -1,59 +1,52 @@
 internal import Syntax
 internal import Values
 
-/// A check that waits for the end of the statement (or of the transaction).
-struct PendingCheck {
+/// What is to be done for rows at the end of their statement, or of their transaction.
+final class CheckRule {
   enum Kind {
-    /// The values of a foreign key must be in the referenced table.
-    case reference(TableDescriptor, ForeignKey, [Datum])
-    /// Rows that refer to a key that is gone or changed.
-    case referenced(TableDescriptor, CatalogSnapshot.Reference, old: [Datum], new: [Datum]?)
-    /// A trigger that fires after the statement.
+    /// The new values of a foreign key must be in the referenced table.
+    case reference(TableDescriptor, ForeignKey)
+    /// Rows that refer to the old key, which is gone or changed to the new one.
+    case referenced(TableDescriptor, CatalogSnapshot.Reference)
+    /// An AFTER trigger, with the old and the new row.
     case trigger(PendingTrigger)
-    /// The values of a unique constraint that can be deferred must be those of one row.
-    case unique(TableDescriptor, IndexDescriptor, [Datum])
+    /// The new values of a unique constraint that can be deferred must be those of one row.
+    case unique(TableDescriptor, IndexDescriptor)
   }
-  var kind: Kind
-  var isDeferred: Bool
+  let kind: Kind
+  /// The constraint's name, if it can be deferred.
+  let deferrableName: String?
+  let isInitiallyDeferred: Bool
 
-  /// The constraint's name and whether it can be deferred.
-  var constraint: (String, Bool) {
-    switch kind {
-    case .reference(_, let key, _): (key.name, key.deferrable)
-    case .referenced(_, let reference, _, _): (reference.key.name, reference.key.deferrable)
-    case .trigger(let trigger): (trigger.entry.descriptor.name, trigger.entry.descriptor.deferrable)
-    case .unique(_, let index, _): (index.name, true)
-    }
+  /// - Parameter action: of a foreign key, what becomes of the rows that refer. Only a refusal without one can wait for the commit.
+  init(_ kind: Kind, action: ForeignKey.Action = .noAction) {
+    self.kind = kind
+    let (name, isDeferrable, isDeferred) =
+      switch kind {
+      case .reference(_, let key): (key.name, key.deferrable, key.initiallyDeferred)
+      case .referenced(_, let other):
+        (other.key.name, other.key.deferrable && action == .noAction, other.key.initiallyDeferred)
+      case .trigger(let own):
+        (own.entry.descriptor.name, own.entry.descriptor.deferrable, own.entry.descriptor.initiallyDeferred)
+      case .unique(_, let index): (index.name, true, index.initiallyDeferred)
+      }
+    (deferrableName, isInitiallyDeferred) = (isDeferrable ? name : nil, isDeferrable && isDeferred)
   }
+
   var isReference: Bool {
     switch kind {
     case .reference, .referenced: true
     case .unique, .trigger: false
     }
   }
-  var isTrigger: Bool { if case .trigger = kind { true } else { false } }
+  var trigger: PendingTrigger? { if case .trigger(let trigger) = kind { trigger } else { nil } }
+}
 
-  /// What it has of its row; the rest it has in common with the checks of other rows.
-  var values: (old: [Datum]?, new: [Datum]?) {
-    get {
-      switch kind {
-      case .reference(_, _, let values), .unique(_, _, let values): (nil, values)
-      case .referenced(_, _, let old, let new): (old, new)
-      case .trigger(let trigger): (trigger.old, trigger.new)
-      }
-    }
-    set {
-      let (old, new) = newValue
-      kind =
-        switch kind {
-        case .reference(let table, let key, _): .reference(table, key, new ?? [])
-        case .unique(let table, let index, _): .unique(table, index, new ?? [])
-        case .referenced(let table, let reference, _, _): .referenced(table, reference, old: old ?? [], new: new)
-        case .trigger(let own):
-          .trigger(PendingTrigger(own.triggers, own.entry, own.event, old: old, new: new, transitions: own.transitions))
-        }
-    }
-  }
+/// A rule, and the values of one row that it waits for.
+struct PendingCheck {
+  let rule: CheckRule
+  var old: [Datum]?
+  var new: [Datum]?
 }
 
 /// What waits for the end of a statement, in order: one queue for all its parts, and all tables that they write to.

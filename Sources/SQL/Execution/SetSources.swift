@@ -172,7 +172,6 @@ final class CommonTable {
         unsafe try rows.add(values.buffer)
       case .modification(let runner):
         isComplete = true
-        runner.forget()
         _ = unsafe try runner.run { (values) throws(SQLError) in unsafe try rows.add(values) }
       }
     }

@@ -145,7 +145,6 @@ final class SpilledRuns {
       case .bytes, .bigNumeric: size += 5 + value.bytes.count
       }
     }
-    out.reserveCapacity(out.count + size)
     put(UInt32(truncatingIfNeeded: size - 4), &out)
     for column in 0..<width {
       let value = value(column)

@@ -35,8 +35,11 @@ final class TableWriter {
   private let conditions: [(name: String, expression: CompiledExpression)]
   private let notNullPlaces: [Int]
   private let generated: [(place: Int, expression: CompiledExpression)]
-  private let foreignKeys: [ForeignKey]
-  private let referencing: [CatalogSnapshot.Reference]
+  private let foreignKeys: [(key: ForeignKey, rule: CheckRule)]
+  private typealias Referrer = (key: ForeignKey, onDelete: CheckRule, onUpdate: CheckRule)
+  private let referencing: [Referrer]
+  /// Of the unique constraints that can be deferred, by their indexes.
+  private let deferrable: [ObjectID: CheckRule]
   private let partitionConstraint: PartitionConstraint?
   private let sequences: SequenceStore
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
@@ -87,8 +90,12 @@ final class TableWriter {
       generated.append((column.place, try CompiledExpression(bound.withoutPositions)))
     }
     self.generated = generated
-    foreignKeys = table.isUnguarded ? [] : table.foreignKeys
-    referencing = table.isUnguarded ? [] : binder.catalog.references(to: table)
+    foreignKeys = table.isUnguarded ? [] : table.foreignKeys.map { ($0, CheckRule(.reference(table, $0))) }
+    referencing = (table.isUnguarded ? [] : binder.catalog.references(to: table)).map { other in
+      let kind = CheckRule.Kind.referenced(table, other)
+      return (other.key, CheckRule(kind, action: other.key.onDelete), CheckRule(kind, action: other.key.onUpdate))
+    }
+    deferrable = table.indexes.filter(\.deferrable).reduce(into: [:]) { $0[$1.id] = CheckRule(.unique(table, $1)) }
     partitionConstraint = try PartitionConstraint(table, binder)
   }
 
@@ -417,7 +424,7 @@ final class TableWriter {
       unsafe try transaction.put(key.bytes.buffer, rowBytes.bytes.buffer)
     }
     for index in indexes { try moveEntry(index, old, new, oldRowKey: rowKey, transaction, &context) }
-    for foreign in foreignKeys where foreign.columns.contains(where: { !isSame(old, new, $0 - 1) }) {
+    for foreign in foreignKeys where foreign.key.columns.contains(where: { !isSame(old, new, $0 - 1) }) {
       try require(foreign, new)
     }
     for reference in referencing where reference.key.referencedColumns.contains(where: { !isSame(old, new, $0 - 1) }) {
@@ -479,8 +486,7 @@ final class TableWriter {
     var values: [Datum] = []
     for place in index.descriptor.keys.indices { values.append(Datum(try index.value(place, row, &context))) }
     guard index.descriptor.nullsNotDistinct || !values.contains(.null) else { return }
-    pending.append(
-      PendingCheck(kind: .unique(table, index.descriptor, values), isDeferred: index.descriptor.initiallyDeferred))
+    if let rule = deferrable[index.descriptor.id] { pending.append(PendingCheck(rule: rule, new: values)) }
   }
 
   /// Deletes the entry under `oldKey`. One that is not unique holds the row's key, and so is guarded by the row's lock.
@@ -524,10 +530,11 @@ final class TableWriter {
 
   /// Whether its rows may refer to each other; those of a partition do by way of the partitioned table.
   var refersToItself: Bool {
-    foreignKeys.contains { own in referencing.contains { $0.key.referencedTable == own.referencedTable } }
+    foreignKeys.contains { own in referencing.contains { $0.key.referencedTable == own.key.referencedTable } }
   }
 
-  private func require(_ foreign: ForeignKey, _ row: ValueBuffer) throws(SQLError) {
+  private func require(_ own: (key: ForeignKey, rule: CheckRule), _ row: ValueBuffer) throws(SQLError) {
+    let foreign = own.key
     let values = foreign.columns.map { row[$0 - 1] }
     let nulls = values.filter(\.isNull).count
     if nulls == values.count { return }
@@ -540,19 +547,14 @@ final class TableWriter {
         table: table.name,
         constraint: foreign.name)
     }
-    pending.append(
-      PendingCheck(
-        kind: .reference(table, foreign, values.map { Datum($0) }),
-        isDeferred: foreign.deferrable && foreign.initiallyDeferred))
+    pending.append(PendingCheck(rule: own.rule, new: values.map { Datum($0) }))
   }
 
-  private func release(_ reference: CatalogSnapshot.Reference, _ old: ValueBuffer, new: [Datum]?) {
+  private func release(_ reference: Referrer, _ old: ValueBuffer, new: [Datum]?) {
     let values = reference.key.referencedColumns.map { old[$0 - 1] }
     if values.contains(where: \.isNull) { return }
-    pending.append(
-      PendingCheck(
-        kind: .referenced(table, reference, old: values.map { Datum($0) }, new: new),
-        isDeferred: reference.key.deferrable && reference.key.initiallyDeferred))
+    let rule = new == nil ? reference.onDelete : reference.onUpdate
+    pending.append(PendingCheck(rule: rule, old: values.map { Datum($0) }, new: new))
   }
 
   /// The change of the table's size since it was last asked for.

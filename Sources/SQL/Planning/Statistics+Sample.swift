@@ -7,7 +7,8 @@ extension TableStatistics {
   /// Distinct values are estimated from those that the sample has and those that it has once (Haas and Stokes, 1998).
   init(rows: Double, _ sample: RowSample, of table: TableDescriptor) throws(SQLError) {
     self.init(rows: rows)
-    self.sample = sample
+    self.sample = sample.ifTypical
+    if self.sample.rows.isEmpty { return }
     let places = table.columns.indices.filter {
       !table.columns[$0].isDropped && ValueOrder(table.columns[$0].type.id) != nil
     }

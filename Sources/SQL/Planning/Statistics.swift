@@ -54,11 +54,23 @@ package struct RowSample: Sendable, Hashable {
   private static let longestBytes = 2048
   package private(set) var rows: [[UInt8]] = []
   private var seen: UInt64 = 0
+  /// Rows that were too long to be kept.
+  private var passedOver: UInt64 = 0
   /// Always the same sequence, so that ANALYZE twice gives the same plans.
   private var state: UInt64 = 0x5eed
 
+  /// Whether it was offered any rows.
+  var hasLooked: Bool { seen + passedOver > 0 }
+
+  /// Without its rows where most are too long: the short ones tell nothing of those.
+  var ifTypical: RowSample {
+    var sample = self
+    if passedOver > seen { sample.rows = [] }
+    return sample
+  }
+
   package mutating func offer(_ row: Bytes) {
-    guard row.count <= RowSample.longestBytes else { return }
+    guard row.count <= RowSample.longestBytes else { return passedOver += 1 }
     seen += 1
     if rows.count < RowSample.mostRows { return rows.append(row.array) }
     state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -196,7 +208,7 @@ package final class StatisticsStore: Sendable {
   /// Whether a full scan should keep some of its rows: nobody has, or the table has changed much since.
   func wantsSample(_ storage: ObjectID) -> Bool {
     guard let known = find(storage) else { return true }
-    return known.sample.rows.isEmpty || known.rows > 2 * known.counted || known.counted > 2 * known.rows
+    return !known.sample.hasLooked || known.rows > 2 * known.counted || known.counted > 2 * known.rows
   }
   func changed(_ storage: ObjectID, by delta: Int) {
     tables.withLock { tables in

@@ -88,7 +88,7 @@ extension SQLSession {
   var triggerDepth: Int { routines.transitions.count }
 
   /// A trigger that waited.
-  func fire(_ pending: PendingTrigger) throws(SQLError) {
+  func fire(_ pending: PendingTrigger, old: [Datum]?, new: [Datum]?) throws(SQLError) {
     let arena = Arena(initialBytes: 1024)
     func buffer(_ data: [Datum]?) -> ValueBuffer? {
       guard let data else { return nil }
@@ -97,7 +97,7 @@ extension SQLSession {
       return buffer
     }
     _ = try fire(
-      pending.entry, pending.triggers.table, pending.event, old: buffer(pending.old), new: buffer(pending.new),
+      pending.entry, pending.triggers.table, pending.event, old: buffer(old), new: buffer(new),
       pending.transitions, into: arena)
   }
 }

@@ -207,25 +207,11 @@ extension TriggerKind {
 }
 
 /// A trigger that waits for the end of the statement, or of the transaction.
-final class PendingTrigger {
+struct PendingTrigger {
   let triggers: TableTriggers
   let entry: TableTriggers.Entry
   let event: TriggerKind
-  let old: [Datum]?
-  let new: [Datum]?
   let transitions: TransitionRows?
-
-  init(
-    _ triggers: TableTriggers, _ entry: TableTriggers.Entry, _ event: TriggerKind, old: [Datum]?, new: [Datum]?,
-    transitions: TransitionRows?
-  ) {
-    self.triggers = triggers
-    self.entry = entry
-    self.event = event
-    self.old = old
-    self.new = new
-    self.transitions = transitions
-  }
 }
 
 /// Fires the triggers of one statement.
@@ -234,6 +220,7 @@ final class TriggerRunner {
   private let services: any StatementServices
   private let updated: [Int]
   private var transitions: [UInt8: TransitionRows] = [:]
+  private var rules: [CheckRule] = []
   private var matched: [UInt8: [TableTriggers.Entry]] = [:]
 
   init(_ triggers: TableTriggers, _ services: any StatementServices, updated: [Int]) {
@@ -271,11 +258,12 @@ final class TriggerRunner {
   private func queue(
     _ entry: TableTriggers.Entry, _ event: TriggerKind, old: [Datum]?, new: [Datum]?, _ pending: inout CheckQueue
   ) {
+    let known = rules.first { $0.trigger?.entry === entry && $0.trigger?.event == event }
     let trigger = PendingTrigger(
-      triggers, entry, event, old: old, new: new, transitions: transitions[event.rawValue])
-    pending.append(
-      PendingCheck(
-        kind: .trigger(trigger), isDeferred: entry.descriptor.deferrable && entry.descriptor.initiallyDeferred))
+      triggers: triggers, entry: entry, event: event, transitions: transitions[event.rawValue])
+    let rule = known ?? CheckRule(.trigger(trigger))
+    if known == nil { rules.append(rule) }
+    pending.append(PendingCheck(rule: rule, old: old, new: new))
   }
 
   // MARK: Rows

@@ -50,7 +50,7 @@ extension SQLSession {
       rows += count
     }
     var statistics = TableStatistics(rows: Double(rows))
-    statistics.sample = sample
+    statistics.sample = sample.ifTypical
     for place in table.columns.indices where orders[place] != nil {
       let filled = Double(rows - nulls[place])
       statistics.columns[place] = .init(

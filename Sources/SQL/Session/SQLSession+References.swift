@@ -27,21 +27,24 @@ extension SQLSession {
 
   private func run(_ check: PendingCheck, _ transaction: Transaction) throws(SQLError) {
     try checkInterrupt()
-    switch check.kind {
-    case .reference(let table, let key, let values): try require(table, key, values, transaction)
-    case .referenced(let table, let reference, let old, let new): try referenced(table, reference, old, new, transaction)
-    case .trigger(let trigger): try fire(trigger)
-    case .unique(let table, let index, let values): try requireSingle(table, index, values, transaction)
+    let (old, new) = (check.old, check.new)
+    switch check.rule.kind {
+    case .reference(let table, let key): try require(table, key, new ?? [], transaction)
+    case .referenced(let table, let reference): try referenced(table, reference, old ?? [], new, transaction)
+    case .trigger(let trigger): try fire(trigger, old: old, new: new)
+    case .unique(let table, let index): try requireSingle(table, index, new ?? [], transaction)
     }
+    // Locks take room as writes do.
+    try sqlErrors { () throws(TransactionError) in try transaction.makeRoom() }
   }
 
   /// A replica's rows were checked where they come from: dumps and copies of tables are loaded this way.
   var isReplica: Bool { settings.value("session_replication_role") == "replica" }
 
   /// Whether it waits for the commit, as constraints are set now.
-  func isDeferred(_ check: PendingCheck) -> Bool {
-    let (name, deferrable) = check.constraint
-    return deferrable && (constraintModes[name] ?? constraintModes[""] ?? check.isDeferred)
+  func isDeferred(_ rule: CheckRule) -> Bool {
+    guard let name = rule.deferrableName else { return false }
+    return constraintModes[name] ?? constraintModes[""] ?? rule.isInitiallyDeferred
   }
 
   /// A load would keep a check for each of its rows. But a referenced row that is there, and locked, stays; should this
@@ -52,22 +55,21 @@ extension SQLSession {
     var awaited: Set<AwaitedRow> = []
     try pending.shorten { (check) throws(SQLError) in
       try checkInterrupt()
-      if isReplica { return check.isReference }
-      guard mayDrop, case .reference(let table, let key, let values) = check.kind else { return false }
-      if !isDeferred(check), let parent = try catalog().tables[key.referencedTable],
+      if isReplica { return check.rule.isReference }
+      guard mayDrop, case .reference(_, let key) = check.rule.kind, let values = check.new else { return false }
+      if !isDeferred(check.rule), let parent = try catalog().tables[key.referencedTable],
         try holdsReferenced(parent, key, values, locksMissing: false, transaction)
       {
         return true
       }
-      return !awaited.insert(AwaitedRow(table: table.id, key: key.id, values: values)).inserted
+      return !awaited.insert(AwaitedRow(rule: ObjectIdentifier(check.rule), values: values)).inserted
     } _: { (queue) throws(SQLError) in
       try stow(&queue)
     }
   }
 
   private struct AwaitedRow: Hashable {
-    var table: ObjectID
-    var key: ObjectID
+    var rule: ObjectIdentifier
     var values: [Datum]
   }
 
@@ -188,15 +190,15 @@ extension SQLSession {
 
   private func referenced(
     _ parent: TableDescriptor, _ reference: CatalogSnapshot.Reference, _ old: [Datum], _ new: [Datum]?,
-    _ transaction: Transaction
+    _ transaction: Transaction, action given: ForeignKey.Action? = nil
   ) throws(SQLError) {
     let catalog = try catalog()
     guard let child = catalog.tables[reference.table] else { return }
     let key = reference.key
-    // The key may be there again: another row took it, or this one came back.
-    if try isPresent(parent, key, old, transaction) { return }
+    let action = given ?? (new == nil ? key.onDelete : key.onUpdate)
+    // The key may be there again: another row took it, or this one came back. An action is for the row that had it.
+    if action == .noAction, try isPresent(parent, key, old, transaction) { return }
     if transaction.isolation != .readCommitted { try refuseNewerRows(reference, child, old, transaction) }
-    let action = new == nil ? key.onDelete : key.onUpdate
     let columns = key.columns.map { SQLWriter.quoted(child.column($0).name) }
     let name = try rows(of: child)
     let condition = columns.enumerated().map { "\($1) = $\($0 + 1)" }.joined(separator: " AND ")
@@ -223,6 +225,8 @@ extension SQLSession {
       let word = action == .setNull ? "NULL" : "DEFAULT"
       let sets = chosen.map { "\(SQLWriter.quoted(child.column($0).name)) = \(word)" }.joined(separator: ", ")
       _ = try runReference("UPDATE \(name) SET \(sets) WHERE \(condition)", old, key, child)
+      // The default may be the very key that is gone: then no row has changed, and none was checked.
+      if action == .setDefault { try referenced(parent, reference, old, new, transaction, action: .noAction) }
     }
   }
 

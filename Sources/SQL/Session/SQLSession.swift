@@ -457,7 +457,7 @@ package final class SQLSession {
   /// - Throws: 55006 where a statement that is not over reads or writes the table, or triggers wait with its rows: they would
   ///   go on with what the table was.
   func requireUnused(_ table: TableDescriptor, for verb: String) throws(SQLError) {
-    guard !deferredChecks.hasTrigger(of: table.id) else {
+    guard !deferredChecks.contains({ $0.trigger?.triggers.table.id == table.id }) else {
       throw SQLError(
         SQLState(rawValue: "55006"), "cannot \(verb) \"\(table.name)\" because it has pending trigger events",
         hint: "SET CONSTRAINTS ALL IMMEDIATE runs them.")

@@ -103,7 +103,6 @@ final class StatementRunner {
       try runChecks()
       return CommandTag.select(count)
     case .modification(let runner):
-      runner.forget()
       let count = unsafe try runner.run(row)
       try finishCommonTables()
       try runChecks()

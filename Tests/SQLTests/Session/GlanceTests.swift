@@ -32,6 +32,25 @@ import Testing
       session.lines("EXPLAIN (COSTS OFF) SELECT * FROM numbered WHERE state = 1").contains("Seq Scan on numbered"))
   }
 
+  /// Rows beyond 2 KiB are in no sample. That does not make them alike, nor like the few short ones.
+  @Test(arguments: [0, 30], ["", "SELECT count(body) FROM documents", "ANALYZE documents"])
+  func longRowsAreFoundByTheirIndex(short: Int, _ learning: String) throws {
+    let test = try TestSQL()
+    let session = test.session()
+    let plan = session.lines(
+      """
+      CREATE TABLE documents (id int PRIMARY KEY, owner int, body text);
+      CREATE INDEX ON documents (owner);
+      INSERT INTO documents SELECT i, CASE WHEN i > \(short) THEN i ELSE 0 END, repeat('x', CASE WHEN i > \(short) THEN 3000 END)
+        FROM generate_series(1, 900) i;
+      \(learning);
+      PREPARE owned (int) AS SELECT body FROM documents WHERE owner = $1;
+      EXPLAIN (COSTS OFF) EXECUTE owned (77);
+      EXPLAIN (COSTS OFF) SELECT body FROM documents WHERE owner = 0;
+      """)
+    #expect(plan.count { $0.hasPrefix("Index Scan using documents_owner_idx") } == 2, "\(plan)")
+  }
+
   /// What is rolled back, to a savepoint or as a whole, was never there.
   @Test func rowsThatAreRolledBackDoNotCount() throws {
     let test = try TestSQL()

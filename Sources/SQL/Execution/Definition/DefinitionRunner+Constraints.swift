@@ -497,14 +497,14 @@ extension DefinitionRunner {
   /// Checks every row of `table` against a new foreign key.
   func validate(_ key: ForeignKey, _ table: TableDescriptor, _ parent: TableDescriptor) throws(SQLError) {
     var checks = CheckQueue()
+    let rule = CheckRule(.reference(table, key))
     let session = self.session
     let transaction = self.transaction
     try forEachRow(table) { (row, _) throws(SQLError) in
       let values = key.columns.map { row[$0 - 1] }
       let nulls = values.filter(\.isNull).count
       if nulls == values.count || (nulls > 0 && !key.matchFull) { return }
-      checks.append(
-        PendingCheck(kind: .reference(table, key, values.map { Datum($0) }), isDeferred: false))
+      checks.append(PendingCheck(rule: rule, new: values.map { Datum($0) }))
       if checks.count >= 1024 {
         try session.runChecks(checks, transaction)
         checks = CheckQueue()
