@@ -318,8 +318,10 @@ final class ModificationRunner {
     }
     let before = target.storedOld(old)
     guard try self.before(.delete, old: before, new: nil) else { return false }
+    let destination = unsafe try members?.taking(new, named.writer, &evaluator.context) ?? target
     try writing { () throws(SQLError) in
-      unsafe try writer.delete(key.bytes, old: before, moved: row, state.transaction, &evaluator.context)
+      unsafe try writer.delete(
+        key.bytes, old: before, moved: (row, destination.writer), state.transaction, &evaluator.context)
     }
     try after(.delete, old: before, new: nil)
     guard try insertNew(.update) else { return false }

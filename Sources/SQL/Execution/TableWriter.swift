@@ -40,6 +40,8 @@ final class TableWriter {
   private let referencing: [Referrer]
   /// Of the unique constraints that can be deferred, by their indexes.
   private let deferrable: [ObjectID: CheckRule]
+  /// The tables that it is a partition of.
+  private let ancestors: [ObjectID]
   private let partitionConstraint: PartitionConstraint?
   private let sequences: SequenceStore
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
@@ -96,6 +98,7 @@ final class TableWriter {
       return (other.key, CheckRule(kind, action: other.key.onDelete), CheckRule(kind, action: other.key.onUpdate))
     }
     deferrable = table.indexes.filter(\.deferrable).reduce(into: [:]) { $0[$1.id] = CheckRule(.unique(table, $1)) }
+    ancestors = table.isPartition ? binder.catalog.ancestors(of: table).map(\.id) : []
     partitionConstraint = try PartitionConstraint(table, binder)
   }
 
@@ -500,9 +503,9 @@ final class TableWriter {
 
   /// Deletes the row under `rowKey`, which is locked.
   ///
-  /// - Parameter moved: the row, of this table's shape, that another partition is to hold in its place.
+  /// - Parameter moved: the row, of this table's shape, that another partition is to hold in its place, and that one's writer.
   func delete(
-    _ rowKey: Bytes, old: ValueBuffer, moved: ValueBuffer? = nil, _ transaction: Transaction,
+    _ rowKey: Bytes, old: ValueBuffer, moved: (row: ValueBuffer, to: TableWriter)? = nil, _ transaction: Transaction,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
     unsafe assert(transaction.isGuarded(rowKey.buffer), "a deletion of a row that is not locked")
@@ -519,8 +522,10 @@ final class TableWriter {
     }
     for reference in referencing {
       let columns = reference.key.referencedColumns
-      if let moved, columns.allSatisfy({ isSame(old, moved, $0 - 1) }) { continue }
-      release(reference, old, new: moved.map { new in columns.map { Datum(new[$0 - 1]) } })
+      // A row that leaves the table which is referred to is deleted there.
+      let kept = moved.flatMap { $0.to.ancestors.contains(reference.key.referencedTable) ? $0.row : nil }
+      if let kept, columns.allSatisfy({ isSame(old, kept, $0 - 1) }) { continue }
+      release(reference, old, new: kept.map { new in columns.map { Datum(new[$0 - 1]) } })
     }
     unsafe delta -= 1
     try makeRoom(transaction)

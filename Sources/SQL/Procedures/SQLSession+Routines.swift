@@ -248,13 +248,13 @@ extension SQLSession {
     try checkInterrupt()
     routines.depth += 1
     // Its statements are none of a foreign key's, though one may have called it.
-    let (outerDepth, outerLate) = (referenceDepth, lateTriggers)
-    (referenceDepth, lateTriggers) = (0, CheckQueue())
+    let (wasActing, outerLate) = (isActingForKey, lateChecks)
+    (isActingForKey, lateChecks) = (false, CheckQueue())
     let mayTerminate = routines.termination.isAllowed
     if let routine, !routine.mayTerminate { routines.termination.isAllowed = false }
     defer {
       routines.depth -= 1
-      (referenceDepth, lateTriggers) = (outerDepth, outerLate)
+      (isActingForKey, lateChecks) = (wasActing, outerLate)
       routines.termination.isAllowed = mayTerminate
     }
     guard let routine, routine.changesSettings else { return try inSnapshot(routine, body) }

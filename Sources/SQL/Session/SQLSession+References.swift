@@ -15,13 +15,13 @@ extension SQLSession {
   /// Runs checks, and the actions of foreign keys, until none is left.
   func runChecks(_ checks: CheckQueue, _ transaction: Transaction) throws(SQLError) {
     try freshSnapshot()
-    defer { if referenceDepth == 0 { lateTriggers = CheckQueue() } }
+    defer { lateChecks = CheckQueue() }
     var queue = checks
     while !queue.isEmpty {
       try queue.forEach { (check) throws(SQLError) in try run(check, transaction) }
-      guard referenceDepth == 0 else { return }
-      // What a foreign key's action fires comes after all that the statement itself fires.
-      (queue, lateTriggers) = (lateTriggers, CheckQueue())
+      // What a foreign key's action brings about comes after all that the statement itself does: another of its actions may yet
+      // take away a row that is in the way, and a chain of any length takes no stack.
+      (queue, lateChecks) = (lateChecks, CheckQueue())
     }
   }
 
@@ -41,12 +41,6 @@ extension SQLSession {
   /// A replica's rows were checked where they come from: dumps and copies of tables are loaded this way.
   var isReplica: Bool { settings.value("session_replication_role") == "replica" }
 
-  /// Whether it waits for the commit, as constraints are set now.
-  func isDeferred(_ rule: CheckRule) -> Bool {
-    guard let name = rule.deferrableName else { return false }
-    return constraintModes[name] ?? constraintModes[""] ?? rule.isInitiallyDeferred
-  }
-
   /// A load would keep a check for each of its rows. But a referenced row that is there, and locked, stays; should this
   /// transaction itself take it away, the referenced side finds who refers to it. Of the other checks one is enough for each key.
   /// Those lock nothing yet: another session may be about to bring the row, or, before a commit, to replace it.
@@ -57,7 +51,7 @@ extension SQLSession {
       try checkInterrupt()
       if isReplica { return check.rule.isReference }
       guard mayDrop, case .reference(_, let key) = check.rule.kind, let values = check.new else { return false }
-      if !isDeferred(check.rule), let parent = try catalog().tables[key.referencedTable],
+      if !deferredChecks.isDeferred(check.rule), let parent = try catalog().tables[key.referencedTable],
         try holdsReferenced(parent, key, values, locksMissing: false, transaction)
       {
         return true
@@ -281,11 +275,8 @@ extension SQLSession {
   ) throws(SQLError) -> Int {
     // Within functions these statements have writers of their own: one around them may be at work with the table's.
     let text = routines.depth > 0 ? text + " " : text
-    referenceDepth += 1
-    defer { referenceDepth -= 1 }
-    guard referenceDepth <= 64 else {
-      throw SQLError(.tooComplex, "foreign key actions are nested too deeply")
-    }
+    isActingForKey = true
+    defer { isActingForKey = false }
     let statement: PreparedStatement
     if let known = referenceStatements[text] {
       statement = known

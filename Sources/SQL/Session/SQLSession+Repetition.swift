@@ -15,7 +15,7 @@ extension SQLSession {
   ) throws(SQLError) -> String {
     guard let transaction, transaction.openStatement() else { return try body(&hasShown) }
     defer { transaction.closeStatement() }
-    let checks = deferredChecks.count
+    let checks = deferredChecks.mark
     let advisories = advisoryLocks.changes
     let notices = noticesGiven
     let notified = notificationMark
@@ -32,7 +32,7 @@ extension SQLSession {
         case .refused(let failure): throw SQLError(failure)
         case .again: break
         }
-        deferredChecks.truncate(to: checks)
+        deferredChecks.goBack(to: checks)
         notifications?.goBack(to: notified)
         try checkInterrupt()
       }

@@ -8,7 +8,7 @@ extension SQLSession {
     guard let transaction else { return }
     savepoints.append(
       (
-        name, transaction.savepoint(), ownDefinitions, settings.values, transaction.isReadOnly, deferredChecks.count,
+        name, transaction.savepoint(), ownDefinitions, settings.values, transaction.isReadOnly, deferredChecks.mark,
         temporary, notificationMark, demandedFences.count, rowChanges
       ))
   }
@@ -50,8 +50,7 @@ extension SQLSession {
     returnAccess(to: index)
     savepoints.removeSubrange((index + 1)...)
     if !rowChanges.isEmpty { returnRows(to: savepoints[index].rowChanges) }
-    // Checks of rows that are gone.
-    deferredChecks.truncate(to: savepoints[index].deferredCount)
+    deferredChecks.goBack(to: savepoints[index].deferred)
     notifications?.goBack(to: savepoints[index].notifications)
     demandedFences.removeLast(max(0, demandedFences.count - savepoints[index].fenceCount))
   }

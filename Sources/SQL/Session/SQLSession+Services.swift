@@ -164,18 +164,17 @@ extension SQLSession: StatementServices {
 
   func check(_ pending: CheckQueue, _ transaction: Transaction) throws(SQLError) {
     let isReplica = isReplica
-    func isLate(_ rule: CheckRule) -> Bool { referenceDepth > 0 && rule.trigger != nil && !rule.isInitiallyDeferred }
-    guard isReplica || pending.contains({ isLate($0) || isDeferred($0) }) else {
+    guard isReplica || isActingForKey || pending.contains(deferredChecks.isDeferred) else {
       return try runChecks(pending, transaction)
     }
     var now = CheckQueue()
     try pending.forEach { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica, check.rule.isReference { return }
-      if isLate(check.rule) {
-        try add(check, to: &lateTriggers)
-      } else if isDeferred(check.rule) {
-        try add(check, to: &deferredChecks)
+      if deferredChecks.isDeferred(check.rule) {
+        try add(check, to: &deferredChecks.queue)
+      } else if isActingForKey {
+        try add(check, to: &lateChecks)
       } else {
         try add(check, to: &now)
       }

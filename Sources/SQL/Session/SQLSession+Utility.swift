@@ -194,7 +194,7 @@ extension SQLSession {
 
   private func setConstraints(_ names: [Syntax.QualifiedName], _ deferred: Bool) throws(SQLError) -> String {
     if names.isEmpty {
-      constraintModes = ["": deferred]
+      deferredChecks.modes = ["": deferred]
     } else {
       let catalog = try catalog()
       for name in names {
@@ -209,19 +209,18 @@ extension SQLSession {
           throw SQLError(
             .wrongObjectType, "constraint \"\(name.name)\" is not deferrable", position: place(name.position))
         }
-        constraintModes[name.name] = deferred
+        deferredChecks.modes[name.name] = deferred
         // A partition's key has a name of its own, and obeys that of the table that it is part of.
         let own = Set(indexes.map(\.id))
         for part in catalog.indexes
         where part.parent != nil && part.constraint != nil && !own.isDisjoint(with: catalog.lineage(of: part)) {
-          constraintModes[part.name] = deferred
+          deferredChecks.modes[part.name] = deferred
         }
       }
     }
     if !deferred {
       // What was deferred until now is checked at once.
-      let checks = deferredChecks
-      deferredChecks = CheckQueue()
+      let checks = deferredChecks.take(mayGoBack: isInSubtransaction || routines.depth > 0)
       if let transaction, !checks.isEmpty { try check(checks, transaction) }
     }
     return "SET CONSTRAINTS"

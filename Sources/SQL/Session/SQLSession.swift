@@ -46,7 +46,8 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var savepoints:
     [(
       name: String, savepoint: Savepoint, ownDefinitions: OwnDefinitions?, settings: [String: String], isReadOnly: Bool,
-      deferredCount: Int, temporary: TemporaryObjects?, notifications: SessionNotifications.Mark, fenceCount: Int,
+      deferred: DeferredChecks.Mark, temporary: TemporaryObjects?, notifications: SessionNotifications.Mark,
+      fenceCount: Int,
       rowChanges: [ObjectID: Int]
     )] = []
   /// What this transaction has defined; see SQLSession+Definitions.swift.
@@ -82,8 +83,7 @@ package final class SQLSession {
   var unrevertedChanges: UInt64 = 0
   @safe @exclusivity(unchecked) var portals = Portals()
   @safe @exclusivity(unchecked) var cursors: [String: Cursor] = [:]
-  @safe @exclusivity(unchecked) var deferredChecks = CheckQueue()
-  @safe @exclusivity(unchecked) var constraintModes: [String: Bool] = [:]
+  @safe @exclusivity(unchecked) var deferredChecks = DeferredChecks()
   /// Under which the transaction has changed tables that demand it: see FenceTrigger.swift.
   @safe @exclusivity(unchecked) var demandedFences: [Fence] = []
   /// How many rows more or fewer it leaves in tables.
@@ -101,7 +101,8 @@ package final class SQLSession {
   var random = RandomState(seed: UInt64.random(in: 0...UInt64.max))
   /// The statements that check and carry out foreign keys, by their text.
   var referenceStatements: [String: PreparedStatement] = [:]
-  @safe @exclusivity(unchecked) var referenceDepth = 0
+  /// The statement that runs is a foreign key's.
+  @safe @exclusivity(unchecked) var isActingForKey = false
   /// The statements that read or write rows at this moment: a function may run one within another.
   @safe @exclusivity(unchecked) var runners: [StatementRunner] = []
   /// LISTEN and NOTIFY: see SQLSession+Notifications.swift.
@@ -113,8 +114,8 @@ package final class SQLSession {
   /// Functions: see SQLSession+Routines.swift.
   @safe @exclusivity(unchecked) var routines = RoutineState()
   var tableTriggers: [ObjectID: TableTriggers] = [:]
-  /// Triggers that the actions of foreign keys have fired.
-  @safe @exclusivity(unchecked) var lateTriggers = CheckQueue()
+  /// Checks and triggers that the actions of foreign keys have brought about.
+  @safe @exclusivity(unchecked) var lateChecks = CheckQueue()
   /// Messages that functions gave: what the client was told cannot be told again.
   var noticesGiven = 0
   /// Whether a statement that reads or writes ran in the transaction.
@@ -291,10 +292,8 @@ package final class SQLSession {
   }
 
   func runDeferredChecks(_ transaction: Transaction) throws(SQLError) {
-    if deferredChecks.isEmpty { return }
-    let checks = deferredChecks
-    deferredChecks = CheckQueue()
-    try runChecks(checks, transaction)
+    // Triggers among them may add more.
+    while !deferredChecks.queue.isEmpty { try runChecks(deferredChecks.take(mayGoBack: false), transaction) }
   }
 
   /// What is left to do once the transaction is committed.
@@ -364,8 +363,7 @@ package final class SQLSession {
     }
     if !localSettings.isEmpty { localSettings = [:] }
     knownLargeObjects?.closeAll()
-    if !deferredChecks.isEmpty { deferredChecks = CheckQueue() }
-    if !constraintModes.isEmpty { constraintModes = [:] }
+    if !deferredChecks.isBlank { deferredChecks = DeferredChecks() }
     if !demandedFences.isEmpty { demandedFences = [] }
     if notifications != nil { forgetNotifications() }
     if !touchedStorages.isEmpty { forgetTouchedStorages() }
@@ -457,7 +455,7 @@ package final class SQLSession {
   /// - Throws: 55006 where a statement that is not over reads or writes the table, or triggers wait with its rows: they would
   ///   go on with what the table was.
   func requireUnused(_ table: TableDescriptor, for verb: String) throws(SQLError) {
-    guard !deferredChecks.contains({ $0.trigger?.triggers.table.id == table.id }) else {
+    guard !deferredChecks.queue.contains({ $0.trigger?.triggers.table.id == table.id }) else {
       throw SQLError(
         SQLState(rawValue: "55006"), "cannot \(verb) \"\(table.name)\" because it has pending trigger events",
         hint: "SET CONSTRAINTS ALL IMMEDIATE runs them.")

@@ -28,13 +28,19 @@ struct EtcdEvent: Sendable {
 extension EtcdSession {
   typealias Piece = (events: [EtcdEvent], revision: Int64, isLast: Bool)
 
-  /// The events of the next 256 commits: who is minutes behind does not have them all in memory.
-  func piece(
-    after revision: Int64, withPrevious: Bool
-  ) async throws(WireReport) -> Piece {
-    let rows = try await run(
-      "SELECT version FROM synod_notifications($1) WHERE channel = 'etcd' OFFSET 255 LIMIT 1", [.integer(revision)])
-    let end = rows.rows.isEmpty ? nil : rows.integer(0, 0)
+  /// The events of the next 256 commits, or of fewer that have 4 MiB: who is minutes behind does not have them all in memory.
+  func piece(after revision: Int64, withPrevious: Bool) async throws(WireReport) -> Piece {
+    let sizes = try await run(
+      """
+      SELECT version, (SELECT sum(length(key) + coalesce(length(value), 0))::bigint FROM etcd.event WHERE transaction = n.payload::bigint)
+      FROM (SELECT version, payload FROM synod_notifications($1) WHERE channel = 'etcd' LIMIT 256) n ORDER BY version
+      """, [.integer(revision)])
+    var size: Int64 = 0
+    let last = sizes.rows.indices.first { row in
+      size += sizes.integer(row, 1) ?? 0
+      return size >= 4 << 20 || row == 255
+    }
+    let end = last.flatMap { sizes.integer($0, 0) }
     let (events, now) = try await events(after: revision, through: end ?? .max, withPrevious: withPrevious)
     return (events, end ?? now, end == nil)
   }

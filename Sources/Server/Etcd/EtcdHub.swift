@@ -276,7 +276,7 @@ final class EtcdHub: Sendable {
       var place: Int64? = revision
       while let revision = place {
         await watcher.stream.ease()
-        do { place = try await self.catchUp(watches.filter { !$0.isOver }, watcher, after: revision) } catch {
+        do { place = try await self.catchUp(watches.filter { !$0.isOver }, after: revision) } catch {
           // No session is to be had now.
           try? await Task.sleep(for: .milliseconds(100))
         }
@@ -288,7 +288,7 @@ final class EtcdHub: Sendable {
 
   /// Tells some of what has happened after `revision`. Returns from where to go on; nil: they are with the others again, or over.
   private func catchUp(
-    _ watches: [EtcdWatch], _ watcher: EtcdWatcher, after revision: Int64
+    _ watches: [EtcdWatch], after revision: Int64
   ) async throws(WireReport) -> Int64? {
     guard !watches.isEmpty, !state.withLock({ $0.isOver }) else { return nil }
     var table = EtcdWatchTable()
@@ -302,7 +302,8 @@ final class EtcdHub: Sendable {
       for watch in watches { watch.cancel(compacted: now) }
       return nil
     }
-    for news in EtcdNews.of(piece.events, node) { while !table.take(news).isEmpty { await watcher.stream.ease() } }
+    // The rest is read again: the client may take its time.
+    for news in EtcdNews.of(piece.events, node) where !table.take(news).isEmpty { return news.revisions.lowerBound - 1 }
     return piece.isLast && join(watches, at: piece.revision) ? nil : max(revision, piece.revision)
   }
 }
