@@ -85,7 +85,9 @@ enum Programs {
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
     let program = folder.appendingPathComponent("program")
-    var options = ["-swift-version", "6", "-module-name", "Program", "-o", program.path]
+    // The compiler lists the libraries to link in a file of this name beside the first object: those that run at once need one each.
+    let name = "Program" + source.pathComponents.suffix(2).joined().filter { $0.isLetter || $0.isNumber }
+    var options = ["-swift-version", "6", "-module-name", name, "-o", program.path]
     for module in modules {
       let objects = FileManager.default.enumerator(
         at: build.appendingPathComponent("\(module).build"), includingPropertiesForKeys: nil)
@@ -96,8 +98,6 @@ enum Programs {
         $0.pathExtension == "o" && (names.isEmpty || names.contains($0.lastPathComponent))
       }.map(\.path)
     }
-    // Named, though the objects name them, too: a compiler that runs beside others has overlooked that.
-    options += ["-llz4", "-lssl", "-lcrypto"]
     let compiled = try await compile(source, options)
     guard compiled.status == 0 else { return compiled }
     return try await run(program, [folder.appendingPathComponent("my.db").path])
