@@ -100,6 +100,7 @@ final class HTTP2Session {
 
   // MARK: From the library
 
+  /// The pointer is the one that `init` gave the library, which calls back only within a call of ours: no client can make it nil.
   static func of(_ pointer: UnsafeMutableRawPointer?) -> HTTP2Session {
     unsafe Unmanaged.fromOpaque(pointer.unsafelyUnwrapped).takeUnretainedValue()
   }
