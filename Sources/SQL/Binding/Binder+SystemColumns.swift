@@ -20,6 +20,23 @@ extension RowIdentity {
     }
   }
 
+  /// Whether the expression is a `ctid`.
+  static func isIdentity(_ expression: TypedExpression) -> Bool {
+    guard case .call(let function, _) = expression.node else { return false }
+    return identities.contains { $0 === function }
+  }
+
+  /// The key of the row with a ctid; nil if no row of the table can have it.
+  static func key(of identity: Bytes, in table: TableDescriptor) -> [UInt8]? {
+    let hasRowNumber = table.primaryIndex == nil
+    guard identity.count > 1, identity[0] == (hasRowNumber ? 0 : 1), !hasRowNumber || identity.count == 9 else {
+      return nil
+    }
+    var key = identity.dropFirst(1).array
+    if hasRowNumber { key[0] ^= 0x80 }
+    return KeySpace.prefix(table.storage) + key
+  }
+
   /// xmin of a row's key: the last 32 bits of its version.
   fileprivate static let shortVersion = ScalarFunction("row_xmin", [.bytea], returns: .xid, .stable) {
     (a, c) throws(SQLError) in

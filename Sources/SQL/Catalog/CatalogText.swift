@@ -22,7 +22,7 @@ enum CatalogText {
     }
     guard options else { return text }
     if let order = key.order { text += " \(order.name)" }
-    if let items = key.items, items != .scalars, items != ItemClass.usual(for: key.type) {
+    if let items = key.items, !items.name.isEmpty, items != ItemClass.usual(for: key.type) {
       text += " \(items.name(in: method))"
     }
     if key.descending { text += " DESC" }

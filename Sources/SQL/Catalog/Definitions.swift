@@ -134,7 +134,7 @@ extension CatalogSnapshot {
       let text = key.column.map { SQLWriter.quoted(table.columns[$0 - 1].name) } ?? "(\(key.expression?.text ?? ""))"
       // NULLS LAST is what ascending means, NULLS FIRST what descending means.
       let nulls = key.nullsFirst == key.descending ? "" : key.nullsFirst ? " NULLS FIRST" : " NULLS LAST"
-      let items = key.items.map { $0 == .scalars ? "" : " " + $0.name(in: index.method) }
+      let items = key.items.map { $0.name.isEmpty ? "" : " " + $0.name(in: index.method) }
       let order = items ?? key.order.map { " " + $0.name } ?? ""
       return text + order + (key.descending ? " DESC" : "") + nulls
     }

@@ -118,7 +118,9 @@ package struct KeyNames: Sendable {
       guard index != nil || table.storage == storage else { continue }
       let isRows = index == nil || index?.isPrimary == true
       let hasItems = index?.hasItems == true
-      let text = hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
+      let text =
+        index?.keys.first?.items == .spans
+        ? "entries" : hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
       return KeyPlace(
         schema: schema(table.schema), table: table.name, index: isRows ? nil : index?.name, text: text)
     }

@@ -356,6 +356,12 @@ class RowSource {
   func open() throws(SQLError) { fatalError("abstract") }
   /// Moves to the next row; false at the end.
   func next() throws(SQLError) -> Bool { fatalError("abstract") }
+  /// Passes over rows that nobody looks at; returns how many there were.
+  func skip(_ count: Int64) throws(SQLError) -> Int64 {
+    var passed: Int64 = 0
+    while passed < count, try next() { passed += 1 }
+    return passed
+  }
   /// What it keeps from one `open` to the next is no longer true: the row around is another one.
   func renew() {}
   /// Lets go of cursors and memory. The source can be opened again.

@@ -86,6 +86,7 @@ final class ItemScanSource: TableSource {
     case .nothing: return []
     case .item(let item): return try list(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
     case .range(let first, let last): return ordered(try list(KeyRange(lower: first, upper: last)))
+    case .ranges(let ranges): return ordered(try lists(ranges))
     case .any(let parts):
       var all: [Bytes] = []
       for part in parts {
@@ -94,6 +95,7 @@ final class ItemScanSource: TableSource {
       }
       return ordered(all)
     case .all(let parts):
+      if parts.count == 1, known == nil { return try rows(parts[0], among: nil) }
       var rows = known
       let estimates = try parts.map { (part) throws(SQLError) in (part: part, length: try estimate(part)) }
       for (part, length) in estimates.sorted(by: { $0.length < $1.length }) {
@@ -144,6 +146,30 @@ final class ItemScanSource: TableSource {
     }
   }
 
+  /// The same of many ranges. A look at the next entry tells which are empty; only who must remember that reads them all.
+  private func lists(_ ranges: [(first: [UInt8], last: [UInt8])]) throws(SQLError) -> [Bytes] {
+    var rows: [Bytes] = []
+    var next: [UInt8] = []
+    let readsAll = unsafe transaction.isolation == .serializable
+    for (first, last) in ranges {
+      if !readsAll, next.lexicographicallyPrecedes(first) {
+        guard let found = try entry(in: KeyRange(lower: first, upper: ranges[ranges.count - 1].last)) else { break }
+        next = found
+      }
+      if next.lexicographicallyPrecedes(last) { rows += try list(KeyRange(lower: first, upper: last)) }
+    }
+    return rows
+  }
+
+  /// The first key of a range.
+  private func entry(in range: KeyRange) throws(SQLError) -> [UInt8]? {
+    try sqlErrors { () throws(TransactionError) in
+      let cursor = unsafe try transaction.cursor(range, isRemembered: false)
+      defer { cursor.close() }
+      return try cursor.next() ? unsafe Array(cursor.key) : nil
+    }
+  }
+
   /// The most entries of a list that are counted.
   private static let mostCounted = 1000
 
@@ -154,6 +180,8 @@ final class ItemScanSource: TableSource {
     case .nothing: return 0
     case .item(let item): return try count(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
     case .range(let first, let last): return try count(KeyRange(lower: first, upper: last))
+    case .ranges(let ranges):
+      return try estimate(.any(ranges.map { .range($0.first, $0.last) }))
     case .any(let parts):
       var sum = 0
       for part in parts {
@@ -192,6 +220,7 @@ extension ItemNeed {
     case .anything, .nothing: self
     case .item(let item): .item(prefix + item)
     case .range(let first, let last): .range(prefix + first, prefix + last)
+    case .ranges(let ranges): .ranges(ranges.map { (prefix + $0.first, prefix + $0.last) })
     case .all(let parts): .all(parts.map { $0.behind(prefix) })
     case .any(let parts): .any(parts.map { $0.behind(prefix) })
     }

@@ -21,13 +21,25 @@ final class KeyBounds {
     case array(CompiledExpression, element: TypeID)
     case null
   }
+  private struct End {
+    let expression: CompiledExpression
+    let inclusive: Bool
+    let further: [CompiledExpression]
+
+    init(_ bound: RangeBound) throws(SQLError) {
+      expression = try CompiledExpression(bound.expression)
+      inclusive = bound.inclusive
+      further = try compile(bound.further)
+    }
+  }
   private let prefix: [UInt8]
   private let columns: [KeyColumn]
   private let equal: [Equal]
   /// The equalities, where each has one value.
   private let single: [CompiledExpression]?
-  private let lower: (expression: CompiledExpression, inclusive: Bool)?
-  private let upper: (expression: CompiledExpression, inclusive: Bool)?
+  private let lower: End?
+  private let upper: End?
+  private let overlapped: CompiledExpression?
   /// What an interval is made of: the equal columns, and what comes after them at either end.
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var start = ByteBuffer(capacity: 32)
@@ -50,9 +62,13 @@ final class KeyBounds {
     var single: [CompiledExpression] = []
     for case .one(let expression) in equal { single.append(expression) }
     self.single = single.count == equal.count ? single : nil
-    lower = try path.lower.map { (b) throws(SQLError) in (try CompiledExpression(b.expression), b.inclusive) }
-    upper = try path.upper.map { (b) throws(SQLError) in (try CompiledExpression(b.expression), b.inclusive) }
+    lower = try path.lower.map { (b) throws(SQLError) in try End(b) }
+    upper = try path.upper.map { (b) throws(SQLError) in try End(b) }
+    overlapped = try path.overlapped.map { (value) throws(SQLError) in try CompiledExpression(value) }
   }
+
+  /// What the keys of the last intervals begin with, where each equality has one value.
+  var equalPrefix: [UInt8] { unsafe key.array }
 
   private enum Fit { case fits, below, above }
   private static func fit(_ value: Value, _ column: KeyColumn) -> Fit {
@@ -104,6 +120,11 @@ final class KeyBounds {
   private func findEnds(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
     unsafe start.removeAll()
     unsafe end.removeAll()
+    if let overlapped {
+      let (value, column) = (try overlapped.value(frame, &context), columns[equal.count])
+      guard !value.isNull else { return false }
+      return unsafe try RangeKeys.interval(value, isRange: overlapped.type.id == column.type.id, column, &start, &end)
+    }
     guard lower != nil || upper != nil, equal.count < columns.count else {
       unsafe end.append(KeyCodec.afterAll)
       return true
@@ -118,7 +139,7 @@ final class KeyBounds {
 
   /// Moves an end to a bound; false if nothing is within it.
   private func narrow(
-    _ bound: (expression: CompiledExpression, inclusive: Bool), isLower: Bool, _ column: KeyColumn, _ frame: Frame,
+    _ bound: End, isLower: Bool, _ column: KeyColumn, _ frame: Frame,
     _ context: inout EvaluationContext
   ) throws(SQLError) -> Bool {
     let value = try bound.expression.value(frame, &context)
@@ -128,13 +149,21 @@ final class KeyBounds {
     case .below: return isLower
     case .fits: break
     }
+    var further: [UInt8] = []
+    for (expression, column) in zip(bound.further, columns[(equal.count + 1)...]) {
+      let next = try expression.value(frame, &context)
+      guard !next.isNull, KeyBounds.fit(next, column) == .fits else { break }
+      further += KeyBounds.encode(next, column)
+    }
     if isLower != column.descending {
       unsafe start.removeAll()
       unsafe KeyCodec.append(value, column, to: &start)
+      if !further.isEmpty { unsafe start.append(further) }
       if !bound.inclusive { unsafe start.append(KeyCodec.afterAll) }
     } else {
       unsafe end.removeAll()
       unsafe KeyCodec.append(value, column, to: &end)
+      if !further.isEmpty { unsafe end.append(further) }
       if bound.inclusive { unsafe end.append(KeyCodec.afterAll) }
     }
     return true

@@ -29,7 +29,9 @@ class TableSource: EvaluatingSource {
     layout = plan.scan.table.layout
     base = plan.scan.base
     keySlot = plan.scan.keySlot ?? -1
-    filter = try plan.filter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
+    filter = try plan.filter.map { (f) throws(SQLError) in
+      plan.path.isPoint ? try CompiledExpression(f, asCondition: true) : try ElementSet.condition(f, state)
+    }
     filterPlaces = plan.filterPlaces
     otherPlaces = plan.otherPlaces
     filterDecoder = RowDecoder(layout, columns: filterPlaces)
@@ -314,6 +316,7 @@ final class IndexScanSource: TableSource {
   @exclusivity(unchecked) private var rowCount = 0
   @exclusivity(unchecked) private var position = 0
   private var rowKey = ByteBuffer(capacity: 64)
+  @safe @exclusivity(unchecked) private var isSkipping = false
   /// Columns to take from the entry: the index's in order, then the primary key's; nil for those that nobody needs.
   private let entryColumns: [(column: KeyColumn, slot: FrameSlot?)]
   private let rowKeyColumns: [(column: KeyColumn, slot: FrameSlot?)]
@@ -343,6 +346,7 @@ final class IndexScanSource: TableSource {
       ranges = [KeySpace.range(index.storage)]
     } else {
       ranges = unsafe try bounds.ranges(frame, &context)
+      if plan.path.overlapped != nil, let range = ranges.first { ranges = [try withEntryBefore(range)] }
       if plan.path.reverse { ranges.reverse() }
     }
     nextRange = 0
@@ -368,6 +372,7 @@ final class IndexScanSource: TableSource {
         try tick()
         let key = unsafe Bytes(rows.key(place))
         let entry = unsafe Bytes(rows.value(place))
+        if isSkipping { return true }
         if plan.path.isIndexOnly {
           try decode(key, entry)
           if let filter, unsafe !(try filter.holds(frame, &context)) { continue }
@@ -384,6 +389,24 @@ final class IndexScanSource: TableSource {
         return true
       }
       self.cursor.rest(isLast: !plan.path.hasBounds)
+    }
+  }
+
+  /// Without a filter an entry is a row, which need not be fetched.
+  override func skip(_ count: Int64) throws(SQLError) -> Int64 {
+    isSkipping = filter == nil
+    defer { isSkipping = false }
+    return try super.skip(count)
+  }
+
+  /// The ranges of an exclusion constraint do not overlap each other: of those that begin before another, only the last can
+  /// reach into it.
+  private func withEntryBefore(_ range: KeyRange) throws(SQLError) -> KeyRange {
+    let before = KeyRange(lower: bounds.equalPrefix, upper: range.lower)
+    return try sqlErrors { () throws(TransactionError) in
+      let cursor = unsafe try transaction.cursor(before, reverse: true)
+      defer { cursor.close() }
+      return try cursor.next() ? KeyRange(lower: unsafe Array(cursor.key), upper: range.upper) : range
     }
   }
 

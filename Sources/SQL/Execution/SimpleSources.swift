@@ -87,7 +87,7 @@ final class FilterSource: EvaluatingSource {
 
   init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression) throws(SQLError) {
     self.input = input
-    self.condition = try CompiledExpression(condition, asCondition: true)
+    self.condition = try ElementSet.condition(condition, state)
     super.init(state)
   }
   override func open() throws(SQLError) {
@@ -138,7 +138,7 @@ final class LimitSource: EvaluatingSource {
   private let offset: CompiledExpression?
   private let ties: [(expression: CompiledExpression, order: KeyOrder)]
   private var remaining: Int64 = 0
-  private var skip: Int64 = 0
+  private var passing: Int64 = 0
   private var last: [Value] = []
   private let tieArena = Arena(initialBytes: 256)
   private let withTies: Bool
@@ -172,19 +172,19 @@ final class LimitSource: EvaluatingSource {
   override func open() throws(SQLError) {
     refresh()
     remaining = unsafe try Self.number(count, "LIMIT", frame, &context) ?? .max
-    skip = unsafe try Self.number(offset, "OFFSET", frame, &context) ?? 0
+    passing = unsafe try Self.number(offset, "OFFSET", frame, &context) ?? 0
     last = []
     if remaining > 0 { try input.open() }
   }
 
   override func next() throws(SQLError) -> Bool {
     guard remaining > 0 else { return try nextTie() }
-    while skip > 0 {
-      guard try input.next() else {
+    if passing > 0 {
+      guard try input.skip(passing) == passing else {
         remaining = 0
         return false
       }
-      skip -= 1
+      passing = 0
     }
     guard try input.next() else {
       remaining = 0

@@ -21,6 +21,9 @@ struct SourceBuilder {
     case .oneRow: return OneRowSource(state)
     case .empty: return EmptySource(state)
     case .scan(let plan):
+      if let identities = plan.path.identities {
+        return unsafe try IdentitySource(state, plan, identities, transaction: state.transaction)
+      }
       if plan.path.isPoint { return unsafe try PointSource(state, plan, transaction: state.transaction) }
       if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
       if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }
@@ -46,6 +49,7 @@ struct SourceBuilder {
     case .aggregate(let aggregate, let input, let strategy):
       return try AggregateSource(state, aggregate, try build(input), strategy)
     case .window(let window, let input, let saved):
+      if window.onlyCounts { return try RankingSource(state, window, try build(input)) }
       return try WindowSource(state, window, try build(input), saved)
     case .distinct(let input, let keys, let saved, let sorted):
       return try DistinctSource(state, try build(input), keys, saved, isSorted: sorted)
@@ -103,6 +107,13 @@ final class InstrumentedSource: RowSource {
     }
     if hasRow { rows += 1 }
     return hasRow
+  }
+  override func skip(_ count: Int64) throws(SQLError) -> Int64 {
+    let start = monotonicNanoseconds()
+    let passed = try inner.skip(count)
+    nanoseconds += monotonicNanoseconds() - start
+    rows += Int(passed)
+    return passed
   }
   override func renew() { inner.renew() }
   override func close() { inner.close() }

@@ -4,7 +4,7 @@ internal import Values
 /// Evaluates one subquery of an expression.
 ///
 /// A subquery that reads nothing of the rows around it runs once; `IN` over one keeps its rows in a set. A correlated one
-/// runs again whenever it is asked.
+/// runs again whenever it is asked, unless it can be a HashedExistence.
 final class SubplanRunner {
   private let planned: PlannedSubquery
   private unowned let state: ExecutionState
@@ -18,12 +18,14 @@ final class SubplanRunner {
   private var rows: RowSet?
   private var list: RowStore?
   private var hasNull = false
+  private let hashed: HashedExistence?
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
 
   init(_ planned: PlannedSubquery, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
     self.state = state
+    hashed = try planned.keys.map { (keys) throws(SQLError) in try HashedExistence(keys) }
     let nested = state.nestedBase()
     self.nested = nested
     evaluator = try state.building(over: nested) { () throws(SQLError) in EvaluatingSource(state) }
@@ -34,20 +36,26 @@ final class SubplanRunner {
     constant = nil
     rows = nil
     list = nil
+    hashed?.forget()
   }
 
   /// A correlated subquery is about to be asked again: its cursors go on from there.
   private func leave(_ source: RowSource) { if planned.isConstant { source.close() } }
 
   /// The statement is over.
-  func close() { source?.close() }
+  func close() {
+    source?.close()
+    hashed?.close()
+  }
+
+  private func build(_ plan: PlanNode) throws(SQLError) -> RowSource {
+    try state.building(over: nested) { () throws(SQLError) in try SourceBuilder(state).build(plan) }
+  }
 
   private func prepare() throws(SQLError) -> RowSource {
     evaluator.refresh()
     if let source { return source }
-    let built = try state.building(over: nested) { () throws(SQLError) in
-      try SourceBuilder(state).build(planned.plan)
-    }
+    let built = try build(planned.plan)
     columns = try compile(planned.columns)
     source = built
     return built
@@ -57,6 +65,7 @@ final class SubplanRunner {
     switch planned.bound.kind {
     case .exists:
       if planned.isConstant, isKnown { return Value(exists) }
+      if let answer = try hashed?.answer(evaluator, build) { return Value(answer) }
       let source = try prepare()
       try source.open()
       exists = try source.next()

@@ -44,6 +44,8 @@ package enum KeyBound: Sendable {
 package struct RangeBound: Sendable {
   package var expression: TypedExpression
   package var inclusive: Bool
+  /// `(a, b, c) > (x, y, z)`: what the next columns are compared with. Such a bound is inclusive, and its condition a filter too.
+  package var further: [TypedExpression] = []
 }
 
 /// `column symbol query`, for a GIN index.
@@ -68,6 +70,10 @@ package struct AccessPath: Sendable {
   package var upper: RangeBound?
   /// Conditions on the parts of an index's columns, which are all to hold.
   package var items: [ItemCondition] = []
+  /// What the range in the column after the equal ones must overlap, in the index of an exclusion constraint.
+  package var overlapped: TypedExpression?
+  /// The rows' `ctid`, in the place of all other conditions.
+  package var identities: KeyBound?
   package var reverse = false
   /// Everything that is needed is in the index's key.
   package var isIndexOnly = false
@@ -76,7 +82,9 @@ package struct AccessPath: Sendable {
   /// The conditions that the bounds stand for, for EXPLAIN.
   package var conditions: [TypedExpression] = []
   /// Whether a part of the table or index is read.
-  package var hasBounds: Bool { !equal.isEmpty || lower != nil || upper != nil || !items.isEmpty }
+  package var hasBounds: Bool {
+    !equal.isEmpty || lower != nil || upper != nil || !items.isEmpty || overlapped != nil || identities != nil
+  }
 }
 
 package struct ScanPlan: Sendable {
@@ -139,6 +147,15 @@ package struct PlannedSubquery: Sendable {
   package var columns: [TypedExpression]
   /// Computed once for the statement.
   package var isConstant: Bool
+  package var keys: Keys?
+
+  /// An EXISTS that is correlated by equalities alone, without those: see HashedExistence.
+  package struct Keys: Sendable {
+    package var plan: PlanNode
+    package var keys: [HashKey]
+    /// At which question it is read.
+    package var questions: Int
+  }
 }
 
 package struct PlannedCommonTable: Sendable {

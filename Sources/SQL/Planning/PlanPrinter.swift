@@ -191,12 +191,12 @@ struct PlanPrinter {
     case .scan(let plan):
       let relation = relation(plan.scan, node)
       let path = plan.path
-      let hasBounds = !path.equal.isEmpty || path.lower != nil || path.upper != nil
+      if path.identities != nil { return "Tid Scan on \(relation)" }
       if let index = path.index {
         return
           "Index \(path.isIndexOnly ? "Only " : "")Scan \(path.reverse ? "Backward " : "")using \(index.name) on \(relation)"
       }
-      if hasBounds || path.reverse, let primary = plan.scan.table.primaryIndex {
+      if path.hasBounds || path.reverse, let primary = plan.scan.table.primaryIndex {
         return "Index Scan \(path.reverse ? "Backward " : "")using \(primary.name) on \(relation)"
       }
       return "Seq Scan on \(relation)"
@@ -249,7 +249,7 @@ struct PlanPrinter {
     case .empty: detail(depth, "One-Time Filter", "false")
     case .scan(let plan):
       if let condition = TypedExpression.conjunction(plan.path.conditions) {
-        detail(depth, "Index Cond", printer.condition(condition))
+        detail(depth, plan.path.identities == nil ? "Index Cond" : "TID Cond", printer.condition(condition))
       }
       if let filter = plan.filter { detail(depth, "Filter", printer.condition(filter)) }
     case .filter(_, let condition): detail(depth, "Filter", printer.condition(condition))

@@ -5,7 +5,8 @@ internal import Values
 // 1. What does not depend on rows is computed: `day < date '1994-01-01' + interval '1 year'` compares with a constant.
 // 2. Dates and timestamps are compared as what the column is. The comparison of different types converts both sides for every
 //    row, and no index has its order.
-// 3. What stands in every arm of an OR is a part of its own.
+// 3. Rows are equal where their columns are.
+// 4. What stands in every arm of an OR is a part of its own.
 
 extension Planner {
   /// The parts of a condition, all of which must hold.
@@ -13,7 +14,7 @@ extension Planner {
     condition.conjuncts.flatMap { part -> [TypedExpression] in
       // Lists may be as long as memory, and are constants already.
       if case .inList(_, let list, _, _) = part.node, list.count > 100 { return [part] }
-      return folded(part).rewritten { withPlainDates($0) }.withCommonParts
+      return folded(part).rewritten { withPlainDates(byColumns($0)) }.conjuncts.flatMap(\.withCommonParts)
     }
   }
 
@@ -32,6 +33,19 @@ extension Planner {
     guard isWorthwhile else { return expression }
     var context = EvaluationContext(arena: Arena(initialBytes: 256), format: binder.resolver.format)
     return expression.folded(&context)
+  }
+
+  /// `(a, b) = (x, y)` as `a = x AND b = y`, which indexes and hash tables can use.
+  private func byColumns(_ expression: TypedExpression) -> TypedExpression {
+    guard case .rowCompare(.equal, let left, let right) = expression.node else { return expression }
+    var parts: [TypedExpression] = []
+    for (a, b) in zip(left, right) {
+      guard let part = try? binder.resolver.operatorCall("=", a, b, at: expression.position),
+        part.comparison?.0 == .equal
+      else { return expression }
+      parts.append(part)
+    }
+    return TypedExpression.conjunction(parts) ?? expression
   }
 
   // MARK: Dates
@@ -75,7 +89,7 @@ extension Planner {
       converted = .constant(.int(known * Calendar.microsecondsPerDay), .timestamp, at: value.position)
     case (.timestamptz, .date), (.timestamptz, .timestamp):
       // The session's zone decides when the statement runs. A parameter may lie beyond what has a timestamp.
-      guard !value.callsVolatile, !value.contains({ if case .parameter = $0.node { true } else { false } }),
+      guard !value.callsVolatile, !value.hasParameter,
         known.map({ abs($0) < (value.type.id == .date ? Planner.farDay : .max / 2) }) ?? true
       else { return nil }
       converted = try? binder.resolver.coerce(value, to: .timestamptz, .explicit)

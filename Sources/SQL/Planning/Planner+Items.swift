@@ -8,7 +8,7 @@ extension Planner {
   func itemPath(
     _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ own: Set<FrameSlot>
   ) -> (path: AccessPath, filter: TypedExpression?, cost: Double, weight: Double)? {
-    if let predicate = index.predicate, !isImplied(predicate, scan, conditions) { return nil }
+    guard impliedParts(of: index, scan, conditions) != nil else { return nil }
     var path = AccessPath(index: index)
     for condition in conditions {
       guard let item = itemCondition(condition, scan, index, own) else { continue }
@@ -16,9 +16,11 @@ extension Planner {
       path.conditions.append(condition)
     }
     guard !path.items.isEmpty else { return nil }
+    let isKnown = path.items.allSatisfy { $0.parts == .spans && slots($0.query).isEmpty && !$0.query.hasParameter }
+    let share = isKnown && rows(scan.table) >= Cost.leastRows ? fraction(path.conditions, of: scan) : 0.01
     func cost(_ total: Double) -> Double {
-      // A word or an element is in a few of all rows.
-      let matched = max(1, total * 0.01)
+      // A word or an element is in a few of all rows; how many ranges overlap one that is known, the sample tells.
+      let matched = max(1, total * share)
       return Cost.seek * Double(path.items.count) + matched * (Cost.fetch + Cost.test * Double(conditions.count))
     }
     let total = rows(scan.table)

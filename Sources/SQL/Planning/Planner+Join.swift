@@ -14,6 +14,7 @@ extension Planner {
     var conditions: [TypedExpression] = []
     var leaves = relations(node, filters, &conditions, isDeep: true)
     if leaves.count > JoinOrder.mostRelations { leaves = relations(node, filters, &conditions, isDeep: false) }
+    dropUnread(&leaves, needed.union(slots(conditions)))
     guard leaves.count > 1 else {
       return plan(leaves[0].plan, needed: needed, filters: conditions, wanted: wanted, limit: limit)
     }
@@ -176,6 +177,34 @@ extension Planner {
     leaf.kind = .anti
   }
 
+  /// `a LEFT JOIN b ON b.key = a.x` has each row of a once: where nothing else reads b, as with many views, it is not joined.
+  private func dropUnread(_ leaves: inout [JoinLeaf], _ needed: Set<FrameSlot>) {
+    for index in leaves.indices.reversed() where leaves[index].kind == .left {
+      let leaf = leaves[index]
+      guard needed.isDisjoint(with: leaf.slots), hasOnePartner(leaf),
+        leaves.indices.allSatisfy({
+          $0 == index || leaves[$0].reads.union(slots(leaves[$0].on)).isDisjoint(with: leaf.slots)
+        })
+      else { continue }
+      leaves.remove(at: index)
+      for other in leaves.indices where leaves[other].anchor > index { leaves[other].anchor -= 1 }
+    }
+  }
+
+  /// Whether the join's condition gives every column of a unique key.
+  private func hasOnePartner(_ leaf: JoinLeaf) -> Bool {
+    guard let scan = leaf.plan.scannedTable, scan.asOf == nil, !leaf.on.contains(where: \.callsVolatile),
+      scan.isOnly || scan.table.isPartitioned || !binder.catalog.hasMembers(scan.table)
+    else { return false }
+    let known = KeyConditions.find(leaf.on.map(\.withoutRelabelledOperands), own: leaf.slots) { self.slots($0) }
+    return scan.table.indexes.contains { index in
+      index.refusesDuplicates && index.predicate == nil
+        && index.keys.allSatisfy { key in
+          known.contains { $0.bound?.isSingle == true && isSubject($0.subject, key, scan) }
+        }
+    }
+  }
+
   private func isNeverNull(_ slot: FrameSlot) -> Bool {
     guard let (table, place) = tableColumn(slot) else { return false }
     return table.primaryIndex?.keys.contains { $0.column == place + 1 } ?? false
@@ -265,7 +294,9 @@ extension Planner {
     case .scan(var scan):
       if let key = scan.keySlot ?? scan.possibleKeySlot {
         // The key is known when the row has passed the scan's own filter.
-        guard !slots(filters).contains(key) else { return nil }
+        guard !slots(filters).contains(key) else {
+          return byIdentities(scan, key: key, needed: needed, filters: filters).flatMap { isLookup($0) ? $0 : nil }
+        }
         if needed.contains(key) { scan.keySlot = key }
       }
       let node = self.scan(scan, needed: needed, filters: filters, wanted: [], limit: nil)
@@ -311,10 +342,11 @@ extension Planner {
     case .scan(let plan):
       guard node.hasBounds else { return false }
       // Bounds that do not depend on the left row would make it read the same rows again and again.
-      let own = Set(plan.scan.table.columns.indices.map { plan.scan.base + $0 })
+      let own = Set(
+        plan.scan.table.columns.indices.map { plan.scan.base + $0 } + (plan.scan.keySlot.map { [$0] } ?? []))
       return plan.path.conditions.contains { !slots($0).isSubset(of: own) }
     case .members(let members): return members.parts.allSatisfy { isLookup($0.plan) }
-    case .project(let input, _): return isLookup(input)
+    case .project(let input, _), .filter(let input, _): return isLookup(input)
     case .append(let parts, _): return parts.allSatisfy { isLookup($0.plan) }
     default: return false
     }
@@ -412,7 +444,26 @@ extension Planner {
     guard free.isEmpty, !plan.slots.isEmpty else { return nil }
     // The conditions must connect the two sides, or it is an existence test that is computed once.
     guard conditions.contains(where: { !slots($0).isDisjoint(with: inputSlots) }) else { return nil }
+    joinedSubqueries.insert(id)
     return .join(isAnti ? .anti : .semi, input, plan, condition: TypedExpression.conjunction(conditions))
+  }
+
+  /// An EXISTS that is no join, under OR or in a select list, as the keys for which it is true; nil if it has none.
+  ///
+  /// - Parameter single: the plan that answers for one row.
+  func keys(of subquery: BoundSubquery, otherwise single: PlanNode) -> PlannedSubquery.Keys? {
+    guard case .exists = subquery.kind, !subquery.outer.isEmpty, subquery.query.plan.isTablesAlone,
+      subquery.query.plan.isRepeatable, let (inner, pulled) = pullUp(subquery.query.plan),
+      binder.freeSlots(of: BoundQuery(plan: inner, columns: [])).isEmpty
+    else { return nil }
+    let keys = pulled.compactMap { hashKey($0, Set(subquery.outer), inner.slots) }
+    guard keys.count == pulled.count, !keys.isEmpty else { return nil }
+    let whole = plan(inner, needed: slots(keys.map(\.build)))
+    let cost = whole.cost + whole.rows * Cost.hashBuild
+    let each = max(single.startup + (single.cost - single.startup) / max(single.rows, 1), Cost.point)
+    // A few rows are never worth more than their own keys: a serializable transaction meets all who write what it has read.
+    return PlannedSubquery.Keys(
+      plan: whole, keys: keys, questions: Int(min(max(cost / each / 4, single.hasBounds ? 100 : 2), 1e15)))
   }
 
   /// The plan without its correlated predicates, and those; nil where they cannot be taken out.

@@ -20,18 +20,15 @@ extension Planner {
     }
     guard let first = plan.parts.first else { return PlanNode(.empty, rows: 0, cost: 0) }
     if plan.parts.count == 1, first.tests.isEmpty { return first.plan }
+    if !wanted.isEmpty {
+      let isReverse = followsBounds(wanted, scan, leaves.map(\.table))
+      var ordered = plan
+      if isReverse == true { ordered.parts.reverse() }
+      let saved = needed.intersection(LogicalPlan.scan(scan).slots)
+      if let node = merged(ordered, wanted, saved: saved, follows: isReverse != nil) { return node }
+    }
     let rows = plan.parts.reduce(0) { $0 + $1.plan.rows }
-    let cost = plan.parts.reduce(0) { $0 + $1.plan.cost } + rows * Cost.output
-    guard !wanted.isEmpty, plan.parts.allSatisfy({ Planner.satisfies($0.plan.order, wanted) }) else {
-      return PlanNode(.members(plan), rows: rows, cost: cost)
-    }
-    if let isReverse = followsBounds(wanted, scan, leaves.map(\.table)) {
-      if isReverse { plan.parts.reverse() }
-    } else {
-      plan.order = wanted
-      plan.saved = needed.intersection(LogicalPlan.scan(scan).slots).sorted()
-    }
-    return PlanNode(.members(plan), rows: rows, cost: cost, order: wanted)
+    return PlanNode(.members(plan), rows: rows, cost: plan.parts.reduce(0) { $0 + $1.plan.cost } + rows * Cost.output)
   }
 
   /// The tables below `table` that hold rows which may satisfy the conditions.
@@ -90,7 +87,7 @@ extension Planner {
       return key
     }
     var node = plan(.project(.scan(own), items), needed: needed, filters: filters, wanted: order, limit: limit)
-    if !wanted.isEmpty, Planner.satisfies(node.order, order) { node.order = wanted }
+    if case let shared = Planner.shared(node.order, order), shared > 0 { node.order = Array(wanted.prefix(shared)) }
     return node
   }
 

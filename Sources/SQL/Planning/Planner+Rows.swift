@@ -57,11 +57,38 @@ extension Planner {
         .topN(below, keys, saved: saved, count: count, offset: offset), rows: min(expected ?? rows, rows),
         startup: cost, cost: cost, order: keys)
     }
+    if let page = page(input, count, offset, needed: inner, limit: expected), ties == nil,
+      page.cost < child.startup + (child.cost - child.startup) * min(1, (expected ?? 1) / max(child.rows, 1))
+    {
+      return page
+    }
     let rows = min(child.rows, expected ?? child.rows)
     let fraction = child.rows > 0 ? rows / child.rows : 1
     return PlanNode(
       .limit(child, count: count, offset: offset, withTies: ties), rows: rows, startup: child.startup,
       cost: child.startup + (child.cost - child.startup) * fraction, order: child.order)
+  }
+
+  /// A late page of one table along an index: what OFFSET passes over are entries, and only the page's rows are fetched.
+  private func page(
+    _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, needed: Set<FrameSlot>, limit: Double?
+  ) -> PlanNode? {
+    guard case .int(let skipped)? = offset?.constantValue, skipped >= 100, count != nil, let limit,
+      case .sort(let below, _) = input, let table = below.scannedTable,
+      (table.keySlot ?? table.possibleKeySlot).map(needed.contains) != true,
+      case let entries = plan(input, needed: [], limit: limit), case .scan(let found) = entries.kind,
+      found.path.isIndexOnly, found.filter == nil, found.scan.base == table.base
+    else { return nil }
+    var path = found.path
+    path.isIndexOnly = false
+    let scan = PlanNode(
+      .scan(scanPlan(found.scan, path, nil, needed: needed)), rows: entries.rows, cost: entries.cost,
+      order: entries.order)
+    let passing = entries.cost * min(1, limit / max(entries.rows, 1))
+    let rows = max(0, limit - Double(skipped))
+    return PlanNode(
+      .limit(scan, count: count, offset: offset, withTies: nil), rows: rows, startup: passing,
+      cost: passing + rows * Cost.fetch, order: entries.order)
   }
 
   // MARK: Grouping
@@ -200,7 +227,9 @@ extension Planner {
     return nil
   }
 
-  func window(_ window: WindowNode, needed: Set<FrameSlot>, filters: [TypedExpression]) -> PlanNode {
+  func window(
+    _ window: WindowNode, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+  ) -> PlanNode {
     var node = window
     let own = Set(window.items.map(\.slot))
     let partition = Set(window.partition.compactMap(\.columnSlot))
@@ -213,7 +242,14 @@ extension Planner {
     inner.formUnion(slots(window.order.map(\.expression)))
     for item in window.items { inner.formUnion(slots(TypedExpression(.window(item.call), .void).children)) }
     let keys = window.partition.map { SortKey($0) } + window.order
-    var child = plan(window.input, needed: inner, filters: below, wanted: keys)
+    var child: PlanNode
+    if let last = lastNumber(of: window, above) {
+      let input = keys.isEmpty ? window.input : .sort(window.input, keys)
+      child = self.limit(input, .constant(.int(last), .int8), nil, nil, needed: inner)
+    } else {
+      let passes = window.onlyCounts && above.isEmpty && Planner.satisfies(keys, wanted)
+      child = plan(window.input, needed: inner, filters: below, wanted: keys, limit: passes ? limit : nil)
+    }
     let saved = window.input.slots.intersection(inner)
     if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
     node.input = .oneRow
@@ -222,6 +258,19 @@ extension Planner {
       PlanNode(
         .window(node, child, saved: saved.sorted()), rows: child.rows, startup: child.startup, cost: cost,
         order: child.order), above)
+  }
+
+  /// `row_number() OVER (ORDER BY …) <= 10` is a limit: the number of the last row that the filters may let through.
+  private func lastNumber(of window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
+    guard window.partition.isEmpty, window.onlyCounts else { return nil }
+    let numbers = Set(window.items.filter { $0.counting == .rowNumber }.map(\.slot))
+    let ends = KeyConditions.find(filters, own: numbers) { self.slots($0) }.compactMap { condition -> Int64? in
+      guard condition.subject.isColumn, case .int(let last)? = condition.end(isLower: false)?.constantValue else {
+        return nil
+      }
+      return max(last, 0)
+    }
+    return ends.min()
   }
 
   func distinct(
@@ -278,6 +327,29 @@ extension Planner {
     return filtered(result, filters)
   }
 
+  /// The first rows of a UNION ALL in an order that its parts have; nil where they have none, or sorting costs less.
+  func merged(
+    _ operation: SetOperationNode, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey],
+    limit: Double?,
+    otherwise plain: PlanNode
+  ) -> PlanNode? {
+    // Planned twice: not where that would double within doubles.
+    guard operation.kind == .union, operation.all, let limit, !wanted.isEmpty, case let parts = parts(of: operation),
+      parts.allSatisfy({ $0.plan.isTablesAlone && !$0.columns.contains(where: \.callsVolatile) })
+    else { return nil }
+    let saved = needed.union(slots(wanted.map(\.expression))).intersection(operation.slots)
+    var members = MembersPlan()
+    for part in parts {
+      let rows = LogicalPlan.project(part.plan, zip(operation.slots, part.columns).map { ($0, $1) })
+      members.parts.append(
+        MembersPlan.Part(plan: plan(rows, needed: saved, filters: filters, wanted: wanted, limit: limit)))
+    }
+    guard let node = merged(members, wanted, saved: saved, follows: false),
+      node.startup + (node.cost - node.startup) * min(1, limit / max(node.rows, 1)) < plain.cost
+    else { return nil }
+    return node
+  }
+
   /// What a UNION puts together: UNION ALL of UNION ALL … is one list; UNION of anything removes duplicates once, at the top.
   func parts(of operation: SetOperationNode) -> [(plan: LogicalPlan, columns: [TypedExpression])] {
     var parts: [(plan: LogicalPlan, columns: [TypedExpression])] = []
@@ -302,7 +374,7 @@ extension Planner {
 
 extension LogicalPlan {
   /// Whether reading it twice gives the same rows, and does nothing else.
-  fileprivate var isRepeatable: Bool {
+  var isRepeatable: Bool {
     var isRepeatable = true
     forEachNode { node in
       switch node {
@@ -317,7 +389,7 @@ extension LogicalPlan {
   }
 
   /// Whether nothing but tables is read, and joined.
-  fileprivate var isTablesAlone: Bool {
+  var isTablesAlone: Bool {
     switch self {
     case .scan: true
     case .filter(let input, _), .project(let input, _): input.isTablesAlone

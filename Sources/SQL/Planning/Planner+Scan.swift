@@ -42,7 +42,7 @@ extension Planner {
     let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
     return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
-      if index?.method == .gin { return true }
+      if index?.hasItems == true { return true }
       var path = AccessPath(index: index)
       _ = addBounds((index ?? scan.table.primaryIndex)?.keys ?? [], scan, conditions, keys, to: &path)
       return path.hasBounds
@@ -73,7 +73,7 @@ extension Planner {
       for reverse in [false, true] {
         var path = candidate.path
         path.reverse = reverse
-        let order = self.order(of: scan, path)
+        let order = self.order(of: scan, path, wanted: wanted)
         let shared = Planner.shared(order, wanted)
         if reverse && shared == 0 { continue }
         var weight = candidate.weight
@@ -93,16 +93,17 @@ extension Planner {
           weight *= max(limit, 1) / resulting
         }
         if let best, best.weight <= weight { continue }
-        let filter = candidate.filter
-        let filterPlaces = places(filter.map { slots($0) } ?? [], scan)
-        var others = places(needed, scan)
-        others.removeAll { filterPlaces.contains($0) }
-        let plan = ScanPlan(
-          scan: scan, path: path, filter: filter, filterPlaces: filterPlaces, otherPlaces: others)
+        let plan = scanPlan(scan, path, candidate.filter, needed: needed)
         best = (PlanNode(.scan(plan), rows: resulting, cost: candidate.cost, order: order), weight)
       }
     }
     return best!.node
+  }
+
+  func scanPlan(_ scan: TableScan, _ path: AccessPath, _ filter: TypedExpression?, needed: Set<FrameSlot>) -> ScanPlan {
+    let filterPlaces = places(filter.map { slots($0) } ?? [], scan)
+    let others = places(needed, scan).filter { !filterPlaces.contains($0) }
+    return ScanPlan(scan: scan, path: path, filter: filter, filterPlaces: filterPlaces, otherPlaces: others)
   }
 
   private func places(_ slots: Set<FrameSlot>, _ scan: TableScan) -> [Int] {
@@ -120,21 +121,25 @@ extension Planner {
     if let index, index.hasItems { return itemPath(scan, index, conditions, own) }
     let table = scan.table
     let definition = index ?? table.primaryIndex
-    if let predicate = index?.predicate, !isImplied(predicate, scan, conditions) { return nil }
+    guard let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index)
-    let indexKeys = definition?.keys ?? []
+    let indexKeys = boundedKeys(table, index)
     path.keyColumns = indexKeys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
     let (used, combinations) = addBounds(indexKeys, scan, conditions, keys, to: &path)
     if path.equal.count == indexKeys.count, let definition, definition.refusesDuplicates {
-      path.isPoint = path.equal.allSatisfy { if case .equal = $0 { true } else { false } }
+      path.isPoint = path.equal.allSatisfy(\.isSingle)
     }
-    let rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
+    var rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
+    rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
     let filter = TypedExpression.conjunction(rest)
     if index != nil {
       let all = needed.union(filter.map { slots($0) } ?? []).intersection(own)
       path.isIndexOnly = scan.keySlot == nil && isCovered(all, definition!, scan)
     }
-    let fraction = path.isPoint ? 0 : fraction(path.conditions, of: scan)
+    let fraction =
+      path.isPoint
+      ? 0
+      : fraction(predicate + path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }, of: scan)
     let hasBounds = path.hasBounds
     func cost(_ total: Double, _ fraction: Double) -> Double {
       var matched = total * fraction
@@ -160,31 +165,47 @@ extension Planner {
   ) -> (used: Set<Int>, combinations: Int) {
     var used: Set<Int> = []
     var combinations = 1
-    for key in indexKeys {
+    // A condition may bound several columns.
+    var told: Set<Int> = []
+    for (place, key) in indexKeys.enumerated() {
       let matching = keys.filter { isSubject($0.subject, key, scan) }
-      if let equality = matching.first(where: { $0.bound != nil && combinations * $0.count <= 10_000 }),
-        let bound = equality.bound
-      {
+      // The first list takes no more room than it has in the statement; with others it is multiplied.
+      let equalities = matching.filter { $0.bound != nil && (combinations == 1 || combinations * $0.count <= 10_000) }
+      if let equality = equalities.min(by: { $0.count < $1.count }), let bound = equality.bound {
         path.equal.append(bound)
         combinations *= equality.count
         if equality.isExact { used.insert(equality.conjunct) }
-        path.conditions.append(conditions[equality.conjunct])
+        if told.insert(equality.conjunct).inserted { path.conditions.append(conditions[equality.conjunct]) }
         continue
       }
-      for condition in matching {
+      /// As far as the key's next columns are those of a compared row, and run the same way.
+      func shortened(_ bound: RangeBound, _ condition: KeyCondition) -> RangeBound {
+        let next = zip(indexKeys[(place + 1)...], condition.further).prefix {
+          $0.descending == key.descending && isSubject($1, $0, scan)
+        }
+        var bound = bound
+        bound.further = Array(bound.further.prefix(next.count))
+        return bound
+      }
+      for condition in matching where path.overlapped == nil {
         switch condition.kind {
         case .lower(let bound) where path.lower == nil:
-          path.lower = bound
+          path.lower = shortened(bound, condition)
           if condition.isExact { used.insert(condition.conjunct) }
         case .upper(let bound) where path.upper == nil:
-          path.upper = bound
+          path.upper = shortened(bound, condition)
           if condition.isExact { used.insert(condition.conjunct) }
         case .prefix(let lower, let upper) where path.lower == nil && path.upper == nil:
           path.lower = lower
           path.upper = upper
+        case .overlaps(let value) where path.lower == nil && path.upper == nil && combinations == 1:
+          guard let operators = path.index?.exclusion, place == operators.count - 1, operators[place] == "&&",
+            TypeTable.isRange(key.type.id), !key.descending, path.equal.allSatisfy(\.isSingle)
+          else { continue }
+          path.overlapped = value
         default: continue
         }
-        path.conditions.append(conditions[condition.conjunct])
+        if told.insert(condition.conjunct).inserted { path.conditions.append(conditions[condition.conjunct]) }
       }
       break
     }
@@ -196,29 +217,14 @@ extension Planner {
       return subject.withoutRelabel.columnSlot == scan.base + column - 1
         && KeyConditions.isCompatible(subject.withoutRelabel.type.id, with: key.type.id)
     }
-    guard let expression = key.expression, subject.type.id == key.type.id,
-      let bound = try? binder.rowValue(expression.tree, scan.table, .indexExpression)
-    else { return false }
-    return bound.shifted(by: scan.base).isSame(as: subject)
+    return subject.type.id == key.type.id && expression(of: key, scan)?.isSame(as: subject) == true
   }
 
-  /// Whether every row that satisfies the conditions satisfies a partial index's predicate: it is one of them.
-  func isImplied(
-    _ predicate: StoredExpression, _ scan: TableScan, _ conditions: [TypedExpression]
-  ) -> Bool {
-    guard let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) else { return false }
-    return bound.shifted(by: scan.base).conjuncts.allSatisfy { part in
-      conditions.contains { $0.isSame(as: part) } || isNotNullImplied(part, conditions)
-    }
-  }
-
-  /// `x IS NOT NULL` follows from a comparison of x.
-  private func isNotNullImplied(_ part: TypedExpression, _ conditions: [TypedExpression]) -> Bool {
-    guard case .isNull(let subject, true) = part.node else { return false }
-    return conditions.contains { condition in
-      guard let (_, left, right) = condition.comparison else { return false }
-      return left.isSame(as: subject) || right.isSame(as: subject)
-    }
+  /// What a key is made of, over the scan's slots.
+  func expression(of key: IndexKey, _ scan: TableScan) -> TypedExpression? {
+    if let column = key.column { return .column(scan.base + column - 1, scan.table.column(column).type) }
+    return key.expression.flatMap { try? binder.rowValue($0.tree, scan.table, .indexExpression) }?.shifted(
+      by: scan.base)
   }
 
   /// Whether an index's entry holds all of `slots`: its own columns and the row's key, where keys can be decoded.
@@ -233,51 +239,11 @@ extension Planner {
     return slots.allSatisfy { held.contains($0 - scan.base) }
   }
 
-  // MARK: Order
+}
 
-  /// The order in which a path gives rows: its key columns after those that are fixed.
-  private func order(of scan: TableScan, _ path: AccessPath) -> [SortKey] {
-    // Items come in their own order, and each row once.
-    if path.index?.hasItems == true { return [] }
-    let definition = path.index ?? scan.table.primaryIndex
-    var fixed = 0
-    for bound in path.equal {
-      switch bound {
-      case .equal, .isNull: fixed += 1
-      case .anyOf, .anyElement:
-        // Several key ranges one after another: ordered only by columns before this one, which are fixed.
-        return []
-      }
-    }
-    var order: [SortKey] = []
-    for key in (definition?.keys ?? []).dropFirst(fixed) {
-      let expression: TypedExpression
-      if let column = key.column {
-        expression = .column(scan.base + column - 1, scan.table.column(column).type)
-      } else if let stored = key.expression,
-        let bound = try? binder.rowValue(stored.tree, scan.table, .indexExpression)
-      {
-        expression = bound.shifted(by: scan.base)
-      } else {
-        break
-      }
-      order.append(
-        SortKey(
-          expression, descending: key.descending != path.reverse, nullsFirst: key.nullsFirst != path.reverse))
-    }
-    return order
-  }
-
-  /// Whether rows in `order` are in the order `wanted`.
-  static func satisfies(_ order: [SortKey], _ wanted: [SortKey]) -> Bool { shared(order, wanted) == wanted.count }
-
-  /// How many of the first keys of `wanted` rows in `order` are in the order of.
-  static func shared(_ order: [SortKey], _ wanted: [SortKey]) -> Int {
-    zip(order, wanted).prefix { have, want in
-      have.descending == want.descending && have.expression.isSame(as: want.expression)
-        && (have.nullsFirst == want.nullsFirst)
-    }.count
-  }
+extension KeyBound {
+  /// Whether it names one value, which is not null.
+  var isSingle: Bool { if case .equal = self { true } else { false } }
 }
 
 extension PlanNode {
@@ -287,26 +253,6 @@ extension PlanNode {
     case .scan(let plan): plan.path.hasBounds
     case .empty: true
     default: false
-    }
-  }
-}
-
-extension KeyCondition {
-  /// The condition as an equality of a key's column.
-  fileprivate var bound: KeyBound? {
-    switch kind {
-    case .equal(let value): .equal(value)
-    case .anyOf(let list): .anyOf(list)
-    case .anyElement(let array): .anyElement(array)
-    case .isNull: .isNull
-    default: nil
-    }
-  }
-  fileprivate var count: Int {
-    switch kind {
-    case .anyOf(let list): list.count
-    case .anyElement: 10
-    default: 1
     }
   }
 }

@@ -28,6 +28,8 @@ final class Planner {
   private(set) var isTooDeep = false
   /// Set where the statement was told to end, or its plan wants too much memory: the plan is then not to be run.
   private(set) var isStopped = false
+  /// The subqueries that have become joins.
+  var joinedSubqueries: Set<Int> = []
   private var meter = StopMeter()
 
   /// - Parameter rowCount: the rows of a table of which nothing is known.
@@ -109,12 +111,13 @@ final class Planner {
 
   private func finish(_ body: PlannedStatement.Body, _ columns: [OutputColumn]) -> PlannedStatement {
     // Planning a subquery plans those inside it: they are in the list already.
-    let subqueries = binder.subqueries.map { subquery -> PlannedSubquery in
+    let subqueries = binder.subqueries.enumerated().map { id, subquery -> PlannedSubquery in
       let columns = subquery.query.columns.map(\.expression)
       let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
+      let node = plan(subquery.query.plan, needed: slots(columns), limit: limit)
       return PlannedSubquery(
-        bound: subquery, plan: plan(subquery.query.plan, needed: slots(columns), limit: limit), columns: columns,
-        isConstant: subquery.outer.isEmpty)
+        bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
+        keys: joinedSubqueries.contains(id) ? nil : keys(of: subquery, otherwise: node))
     }
     let commons = binder.commonTables.enumerated().map { index, table -> PlannedCommonTable in
       switch table.body {
@@ -201,8 +204,8 @@ final class Planner {
     func visit(_ node: PlanNode) {
       if case .scan(let scan) = node.kind, members.contains(scan.scan.table.storage) {
         if scan.scan.keySlot != modification.keySlot { others += 1 }
-        let index = scan.path.index ?? scan.scan.table.primaryIndex
-        for key in index?.keys ?? [] {
+        // An entry ends with the row's key.
+        for key in (scan.path.index?.keys ?? []) + (scan.scan.table.primaryIndex?.keys ?? []) {
           if let column = key.column, setPlaces.contains(column - 1) { moves = true }
           if key.expression != nil { moves = true }
         }
@@ -248,6 +251,7 @@ final class Planner {
       guard let key = scan.keySlot ?? scan.possibleKeySlot, needed.contains(key) || slots(filters).contains(key) else {
         return read(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
       }
+      if let named = byIdentities(scan, key: key, needed: needed, filters: filters) { return named }
       // The key is known when the row has passed the scan's own filter.
       scan.keySlot = key
       let (below, above) = split(filters) { !$0.contains(key) }
@@ -277,7 +281,8 @@ final class Planner {
     case .join: return join(node, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .aggregate(let aggregate):
       return self.aggregate(aggregate, needed: needed, filters: filters, wanted: wanted, limit: limit)
-    case .window(let window): return self.window(window, needed: needed, filters: filters)
+    case .window(let window):
+      return self.window(window, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .distinct(let input, let keys):
       return distinct(input, keys, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .sort(let input, let keys): return sort(input, keys, needed: needed, filters: filters, limit: limit)
@@ -286,10 +291,15 @@ final class Planner {
     case .lock(let lock):
       var inner = needed.union(slots(filters)).union(lock.targets.map(\.keySlot))
       if let recheck = lock.recheck { inner.formUnion(slots(recheck)) }
-      let child = plan(lock.input, needed: inner, wanted: wanted)
+      let child = plan(lock.input, needed: inner, wanted: wanted, limit: filters.isEmpty ? limit : nil)
       return filtered(
-        PlanNode(.lock(lock, child), rows: child.rows, cost: child.cost + child.rows * 2, order: child.order), filters)
-    case .setOperation(let operation): return setOperation(operation, filters: filters)
+        PlanNode(
+          .lock(lock, child), rows: child.rows, startup: child.startup, cost: child.cost + child.rows * 2,
+          order: child.order), filters)
+    case .setOperation(let operation):
+      let plain = setOperation(operation, filters: filters)
+      return merged(operation, needed: needed, filters: filters, wanted: wanted, limit: limit, otherwise: plain)
+        ?? plain
     case .common(let id, let slots, let name):
       if let inlined = inlined(id, slots) {
         return plan(inlined, needed: needed, filters: filters, wanted: wanted, limit: limit)
@@ -486,12 +496,8 @@ final class Planner {
 
   /// A condition that bounds a column.
   private func end(_ condition: TypedExpression) -> (subject: TypedExpression, isLower: Bool)? {
-    guard let (comparison, left, right) = condition.comparison else { return nil }
-    let isLower: Bool
-    switch comparison {
-    case .greater, .greaterOrEqual: isLower = true
-    case .less, .lessOrEqual: isLower = false
-    default: return nil
+    guard let (comparison, left, right) = condition.comparison, let isLower = comparison.isLowerBound else {
+      return nil
     }
     if left.withoutRelabel.columnSlot != nil { return (left, isLower) }
     if right.withoutRelabel.columnSlot != nil { return (right, !isLower) }
@@ -527,6 +533,7 @@ final class Planner {
     case .quantified: return 0.05
     case .call(let function, _):
       if case .like? = function.intrinsic { return 0.05 }
+      if function.symbol == "&&" || function.symbol == "@>" || function.symbol == "<@" { return 0.01 }
       return 0.33
     default: return 0.33
     }

@@ -97,6 +97,18 @@ extension SQLSession {
       schema: catalog.schema(table.schema)?.name, table: table.name, constraint: key.name)
   }
 
+  /// Whether rows of `table` refer to none of `parent`: one join for all of them.
+  func hasOrphans(_ table: TableDescriptor, _ key: ForeignKey, _ parent: TableDescriptor) throws(SQLError) -> Bool {
+    let own = key.columns.map { "c." + SQLWriter.quoted(table.column($0).name) }
+    let equal = zip(own, key.referencedColumns).map { "\($0) = p.\(SQLWriter.quoted(parent.column($1).name))" }
+    let refers = own.map { "\($0) IS NOT NULL" }.joined(separator: key.matchFull ? " OR " : " AND ")
+    let text = """
+      SELECT count(*) FROM \(try rows(of: table)) c WHERE (\(refers)) AND NOT EXISTS (
+        SELECT FROM \(try rows(of: parent)) p WHERE \(equal.joined(separator: " AND "))) HAVING count(*) > 0
+      """
+    return try runReference(text, [], key, table) > 0
+  }
+
   /// The referenced row is gone. While the snapshot shows it, that is a conflict with who took it away, and no violation.
   private func refuseVanishedRow(
     _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
@@ -282,7 +294,7 @@ extension SQLSession {
       statement = known
     } else {
       let types = key.columns.map { SQLType(child.column($0).type.id) }
-      let all = parameters.count > types.count ? types + types : types
+      let all = Array((types + types).prefix(parameters.count))
       guard let parsed = try SQLParser.parseStatement(text) else { return 0 }
       statement = PreparedStatement(text: text, statement: parsed.statement, position: 0, parameterTypes: all)
       statement.isInternal = true

@@ -23,6 +23,8 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   case lexemes = 1, elements, members, paths, trigrams, pairs
   /// A column of a plain type beside others, with btree_gin: it has no entries, and serves nothing.
   case scalars
+  /// Ranges, in a GiST or SP-GiST index of one column: SpanItems.swift.
+  case spans
 
   /// PostgreSQL's name.
   package var name: String {
@@ -33,7 +35,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     case .paths: "jsonb_path_ops"
     case .trigrams: "gin_trgm_ops"
     case .pairs: "gin_hstore_ops"
-    case .scalars: ""
+    case .scalars, .spans: ""
     }
   }
 
@@ -46,6 +48,9 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     default: type.isArray && type.element.map { KeyColumn(SQLType($0)).isOrderable } == true ? .elements : nil
     }
   }
+
+  /// Whether values of the type can be `spans`.
+  package static func hasSpans(_ type: SQLType) -> Bool { SpanItems.takes(type.id) }
 
   /// The class that is named for a type; nil if there is none.
   package static func named(_ name: String, for type: SQLType) -> ItemClass? {
@@ -63,6 +68,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     case .paths: symbol == "@>"
     case .trigrams: ["%", "%>", "%>>", "~~", "~~*", "="].contains(symbol)
     case .pairs: ["@>", "?", "?|", "?&"].contains(symbol)
+    case .spans: ["&&", "@>", "<@", "="].contains(symbol)
     case .scalars: false
     }
   }
@@ -77,6 +83,8 @@ package enum ItemNeed: Sendable {
   case item([UInt8])
   /// Any item from the first on and before the second.
   case range([UInt8], [UInt8])
+  /// Any item of such intervals, which are in order; most of them are empty.
+  case ranges([(first: [UInt8], last: [UInt8])])
   indirect case all([ItemNeed])
   indirect case any([ItemNeed])
 
@@ -157,6 +165,7 @@ extension ItemClass {
     case .trigrams: return try Trigrams(value.bytes).distinct.map(\.bytes)
     case .pairs:
       for pair in try TextPairs(value).list { items += [ItemClass.name(pair.name), ItemClass.item(pair)] }
+    case .spans: items = try SpanItems.items(of: value)
     case .scalars: return []
     }
     try Interruption.sort(&items) { $0.lexicographicallyPrecedes($1) }
@@ -221,6 +230,7 @@ extension ItemClass {
     case (.lexemes, _): return try ItemClass.need(of: try SearchQuery(query))
     case (.elements, "= ANY"): return .item(ItemClass.element(query, type))
     case (.elements, _): return try elements(symbol, try ArrayView(query.bytes))
+    case (.spans, _): return try SpanItems.need(symbol, query, type)
     case (.trigrams, _): return try ItemClass.trigrams(symbol, query.bytes)
     case (.pairs, "@>"): return .all(of: try TextPairs(query).list.map { .item(ItemClass.item($0)) })
     case (.pairs, "?"): return .item(ItemClass.name(query.bytes))

@@ -103,6 +103,8 @@ extension TypeTable {
   package static func rangeTypes(of type: TypeID) -> (range: TypeID, subtype: TypeID, multirange: TypeID)? {
     RangeType(defined: type).map { ($0.id, $0.subtype, $0.multirange) }
   }
+  /// Whether it is a range type, and no multirange.
+  package static func isRange(_ type: TypeID) -> Bool { RangeType.of(type)?.id == type }
 }
 
 extension StorageClass {

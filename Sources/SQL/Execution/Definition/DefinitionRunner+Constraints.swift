@@ -455,6 +455,9 @@ extension DefinitionRunner {
     key.initiallyDeferred = constraint.deferral.initiallyDeferred
     key.isValidated = !constraint.notValid
     if !isNew, !constraint.notValid {
+      // Nobody looks after the key yet: whoever deletes referenced rows must be done, too.
+      for member in try catalog().members(of: parent) where parent.isPartitioned { try lockRecords(of: member) }
+      try lockRecords(of: parent)
       try lockForChange(table)
       try validate(key, table, parent)
     }
@@ -496,6 +499,8 @@ extension DefinitionRunner {
 
   /// Checks every row of `table` against a new foreign key.
   func validate(_ key: ForeignKey, _ table: TableDescriptor, _ parent: TableDescriptor) throws(SQLError) {
+    // Row by row only to tell which one is wrong.
+    guard try session.hasOrphans(table, key, parent) else { return }
     var checks = CheckQueue()
     let rule = CheckRule(.reference(table, key))
     let session = self.session

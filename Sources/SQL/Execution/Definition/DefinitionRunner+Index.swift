@@ -24,6 +24,8 @@ extension DefinitionRunner {
       }
       // With btree_gin; alone they are in their order.
       if keys.allSatisfy({ $0.items == .scalars }) { for place in keys.indices { keys[place].items = nil } }
+    } else if method == .gist || method == .spgist, keys.count == 1, ItemClass.hasSpans(keys[0].type) {
+      keys[0].items = .spans
     } else if !keys.allSatisfy({ KeyColumn($0.type).isOrderable }) {
       for place in keys.indices { keys[place].items = .scalars }
     }

@@ -89,6 +89,7 @@ extension DefinitionRunner {
 extension ItemClass {
   /// The class for a column that has got another type: the same where it takes that; nil if there is none.
   func kept(for type: SQLType, _ method: IndexMethod) -> ItemClass? {
+    if self == .spans { return ItemClass.hasSpans(type) ? .spans : nil }
     let isPlain = KeyColumn(type).isOrderable || method != .gin && method.takes(type.id)
     return ItemClass.named(name, for: type) ?? ItemClass.usual(for: type)
       ?? (self == .scalars && isPlain ? .scalars : nil)

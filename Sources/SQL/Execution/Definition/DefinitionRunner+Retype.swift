@@ -28,6 +28,7 @@ extension DefinitionRunner {
       changes.append(
         Retyping(
           name: name, column: column, type: type, value: try CompiledExpression(value.withoutPositions),
+          isWidening: value.isPlainCast(of: column) && type.widens(column.type),
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
     try write(changes, table)
@@ -51,6 +52,8 @@ extension DefinitionRunner {
     let column: ColumnDescriptor
     let type: SQLType
     let value: CompiledExpression
+    /// Whether every value stays as it lies.
+    let isWidening: Bool
     let defaultValue: StoredExpression?
   }
 
@@ -103,12 +106,16 @@ extension DefinitionRunner {
 
   private func write(_ changes: [Retyping], _ table: TableDescriptor) throws(SQLError) {
     guard !changes.isEmpty else { return }
+    // What is computed of a column may go by its type.
+    let staysInPlace =
+      changes.allSatisfy(\.isWidening)
+      && (changes.allSatisfy { $0.type.id == $0.column.type.id } || !computes(table))
     var record = table.record
     for change in changes {
       let place = change.column.place
       record.columns[place].type = change.type
       record.columns[place].defaultValue = change.defaultValue
-      record.columns[place].missing = .null
+      if !staysInPlace { record.columns[place].missing = .null }
       try checkOrderableKeys(table, change.column, change.type)
       try checkForeignKeys(table, change.column, change.type)
     }
@@ -121,6 +128,11 @@ extension DefinitionRunner {
       }
       return copy
     }
+    if staysInPlace {
+      try lockForChange(table)
+      let records = [CatalogRecord.table(record)] + table.indexes.map { .index(retyped($0)) }
+      return try apply { changes in for record in records { changes.put(record) } }
+    }
     let primary: IndexDescriptor?? = table.primaryIndex.map { .some(retyped($0)) }
     // The rows as they are stored, with the indexes as they will be.
     let source = TableDescriptor(table.record, indexes: table.indexes.map(retyped))
@@ -129,6 +141,17 @@ extension DefinitionRunner {
     }
     for change in changes where change.column.identity != nil {
       try retypeIdentity(change.name, table, to: change.type)
+    }
+  }
+
+  /// Whether the table keeps anything that a function of the user's has made of its columns: another type may find another.
+  private func computes(_ table: TableDescriptor) -> Bool {
+    let indexed = table.indexes.flatMap { $0.keys.map(\.expression) + [$0.predicate] }
+    guard let binder = try? session.makeBinder() else { return true }
+    return (indexed + table.live.map(\.generated) + table.checks.map(\.expression)).contains { stored in
+      guard let stored else { return false }
+      guard let bound = try? binder.rowValue(stored.tree, table, .check) else { return true }
+      return bound.contains { if case .call(let function, _) = $0.node { function.routine != 0 } else { false } }
     }
   }
 
@@ -157,11 +180,40 @@ extension DefinitionRunner {
   ) throws(SQLError) {
     for index in table.indexes {
       for key in index.keys where key.column == column.number {
-        if key.items == nil { try checkOrderable(type, at: 0) }
-        if let items = key.items, items.kept(for: type, index.method) == nil {
+        if key.items == nil || key.items == .spans {
+          try checkOrderable(type, at: 0)
+        } else if key.items?.kept(for: type, index.method) == nil {
           _ = try usualItems(for: type, index.method)
         }
       }
+    }
+  }
+}
+
+extension SQLType {
+  /// Whether it has every value of `other`, in the same bytes.
+  fileprivate func widens(_ other: SQLType) -> Bool {
+    // A domain has checks.
+    guard self == base, other == other.base else { return false }
+    switch (other.id, id) {
+    case (.text, .text), (.text, .varchar), (.varchar, .text), (.varchar, .varchar):
+      return (characterLimit ?? .max) >= (other.characterLimit ?? .max)
+    case (.numeric, .numeric):
+      guard let new = numericPrecisionAndScale else { return true }
+      return other.numericPrecisionAndScale.map { $0.scale == new.scale && $0.precision <= new.precision } ?? false
+    default: return false
+    }
+  }
+}
+
+extension TypedExpression {
+  /// Whether it is the column under at most a cast and a modifier: `USING name::varchar(80)`, as migrations write it.
+  fileprivate func isPlainCast(of column: ColumnDescriptor) -> Bool {
+    switch node {
+    case .column(let place): place == column.place
+    case .cast(let inner, .relabel), .cast(let inner, .modifier):
+      type.widens(column.type) && inner.isPlainCast(of: column)
+    default: false
     }
   }
 }

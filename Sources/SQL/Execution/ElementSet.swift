@@ -1,0 +1,85 @@
+internal import Syntax
+internal import Values
+
+/// `x = ANY (array)` and `x <> ALL (array)` of an array that is the same for all rows: it is computed once in an execution, and
+/// its elements are hashed.
+final class ElementSet: @unchecked Sendable {
+  // Unchecked: it is called by the condition of one operator, which one thread at a time runs.
+  private let array: CompiledExpression
+  private let type: SQLType
+  private let probe = ValueBuffer(1)
+  private var generation = -1
+  /// Nil: the array is null.
+  private var elements: RowSet?
+  private var hasNull = false
+
+  private init(_ array: TypedExpression, of type: SQLType) throws(SQLError) {
+    self.array = try CompiledExpression(array)
+    self.type = type
+  }
+
+  /// Compiles the condition of an operator.
+  static func condition(_ condition: TypedExpression, _ state: ExecutionState) throws(SQLError) -> CompiledExpression {
+    guard condition.contains({ if case .quantified = $0.node { true } else { false } }) else {
+      return try CompiledExpression(condition, asCondition: true)
+    }
+    let hashed = try condition.rewritten { (part) throws(SQLError) in
+      guard case .quantified(let subject, let array, let comparison, let isAll) = part.node,
+        let element = array.type.element, KeyConditions.isCompatible(element, with: subject.type.id),
+        comparison.comparison(subject.type.id, element) == (isAll ? .notEqual : .equal),
+        ValueOrder(subject.type.id) != nil, isSteady(array, state)
+      else { return part }
+      let set = try ElementSet(array, of: subject.type)
+      let function = ScalarFunction("any", [subject.type.id], returns: .bool, .stable, strict: false) {
+        (a, c) throws(SQLError) in
+        try set.contains(a[0], &c).map { Value($0 != isAll) } ?? .sqlNull
+      }
+      return TypedExpression(.call(function, [subject]), .bool, at: part.position)
+    }
+    return try CompiledExpression(hashed, asCondition: true)
+  }
+
+  /// Whether it is made of nothing but constants, parameters, and subqueries that run once.
+  private static func isSteady(_ array: TypedExpression, _ state: ExecutionState) -> Bool {
+    !array.contains { part in
+      switch part.node {
+      case .constant, .parameter, .array: false
+      case .subplan(let id, _): !state.plan.subqueries[id].isConstant
+      case .call(let function, _), .cast(_, .function(let function)): function.volatility == .volatile
+      case .cast: false
+      default: true
+      }
+    }
+  }
+
+  /// Nil where that is not known.
+  private func contains(_ value: Value, _ context: inout EvaluationContext) throws(SQLError) -> Bool? {
+    let state = try ExecutionState.of(context)
+    if unsafe generation != state.generation { try fill(state, &context) }
+    guard let elements else { return nil }
+    if elements.store.count == 0, !hasNull { return false }
+    if value.isNull { return nil }
+    probe[0] = value
+    return elements.find(probe) != nil ? true : hasNull ? nil : false
+  }
+
+  private func fill(_ state: ExecutionState, _ context: inout EvaluationContext) throws(SQLError) {
+    let value = try array.value(state.frame, &context)
+    hasNull = false
+    if value.isNull {
+      elements = nil
+    } else {
+      // As large as the array, which is in memory already.
+      let set = elements ?? RowSet([type], limitBytes: .max)
+      set.removeAll()
+      let view = try ArrayView(value.bytes)
+      for index in 0..<view.count {
+        try context.stop.check()
+        probe[0] = try view.value(index)
+        if probe[0].isNull { hasNull = true } else { _ = set.insert(probe) }
+      }
+      elements = set
+    }
+    generation = unsafe state.generation
+  }
+}

@@ -1,0 +1,249 @@
+internal import Values
+
+// What conditions say of the columns of a key.
+
+/// A condition that an index column can satisfy: `column op value`.
+struct KeyCondition {
+  enum Kind {
+    case equal(TypedExpression)
+    case anyOf([TypedExpression])
+    case anyElement(TypedExpression)
+    case isNull
+    case lower(RangeBound)
+    case upper(RangeBound)
+    /// A range whose ends are both known: LIKE 'prefix%'.
+    case prefix(lower: RangeBound, upper: RangeBound?)
+    /// A range that overlaps another, or contains a value.
+    case overlaps(TypedExpression)
+  }
+  var kind: Kind
+  /// The column or expression that is compared.
+  var subject: TypedExpression
+  /// The position among the conjuncts.
+  var conjunct: Int
+  /// Whether the bounds say all of it; otherwise the condition stays a filter.
+  var isExact = true
+  /// A comparison of rows: the subjects after the first.
+  var further: [TypedExpression] = []
+
+  /// The condition as an equality of a key's column.
+  var bound: KeyBound? {
+    switch kind {
+    case .equal(let value): .equal(value)
+    case .anyOf(let list): .anyOf(list)
+    case .anyElement(let array): .anyElement(array)
+    case .isNull: .isNull
+    default: nil
+    }
+  }
+  /// How many values that names.
+  var count: Int {
+    switch kind {
+    case .anyOf(let list): list.count
+    case .anyElement: 10
+    default: 1
+    }
+  }
+
+  /// The value, where no row's subject lies on its one side.
+  func end(isLower: Bool) -> TypedExpression? {
+    switch kind {
+    case .equal(let value): value
+    case .lower(let bound): isLower ? bound.expression : nil
+    case .upper(let bound): isLower ? nil : bound.expression
+    default: nil
+    }
+  }
+}
+
+enum KeyConditions {
+  /// Whether values of `source` can be encoded as keys of a column of `target` with the same order. Integers of other
+  /// widths are clamped when they are encoded.
+  static func isCompatible(_ source: TypeID, with target: TypeID) -> Bool {
+    if source == target { return true }
+    let integers: Set<TypeID> = [.int2, .int4, .int8]
+    if integers.contains(source), integers.contains(target) { return true }
+    let texts: Set<TypeID> = [.text, .varchar, .name]
+    if texts.contains(source), texts.contains(target) { return true }
+    let objects: Set<TypeID> = [.oid, .regclass, .regtype, .regproc, .regnamespace, .regrole]
+    return objects.contains(source) && objects.contains(target)
+  }
+
+  /// The conditions among `conjuncts` on expressions over `own` slots whose other side does not need `own`.
+  static func find(
+    _ conjuncts: [TypedExpression], own: Set<FrameSlot>, isArm: Bool = false,
+    slots: (TypedExpression) -> Set<FrameSlot>
+  ) -> [KeyCondition] {
+    var found: [KeyCondition] = []
+    func isSubject(_ expression: TypedExpression) -> Bool {
+      let used = slots(expression)
+      return !used.isEmpty && used.isSubset(of: own)
+    }
+    // A subquery is a value like others where it reads nothing of the row: it runs once, or once for each opening.
+    func isValue(_ expression: TypedExpression) -> Bool {
+      slots(expression).isDisjoint(with: own) && !expression.callsVolatile
+    }
+    for (index, conjunct) in conjuncts.enumerated() {
+      if let (comparison, left, right) = conjunct.comparison {
+        for (op, subject, value) in [(comparison, left, right), (comparison.flipped, right, left)]
+        where isSubject(subject) && isValue(value) && isCompatible(value.type.id, with: subject.type.id) {
+          let kind: KeyCondition.Kind
+          switch op {
+          case .equal: kind = .equal(value)
+          case .less: kind = .upper(RangeBound(expression: value, inclusive: false))
+          case .lessOrEqual: kind = .upper(RangeBound(expression: value, inclusive: true))
+          case .greater: kind = .lower(RangeBound(expression: value, inclusive: false))
+          case .greaterOrEqual: kind = .lower(RangeBound(expression: value, inclusive: true))
+          case .notEqual: continue
+          }
+          found.append(KeyCondition(kind: kind, subject: subject, conjunct: index))
+        }
+        continue
+      }
+      switch conjunct.node {
+      case .inList(let subject, let list, let function, false):
+        guard let first = list.first, function.comparison(subject.type.id, first.type.id) == .equal, isSubject(subject),
+          list.allSatisfy(isValue),
+          list.allSatisfy({ isCompatible($0.type.id, with: subject.type.id) })
+        else { break }
+        found.append(KeyCondition(kind: .anyOf(list), subject: subject, conjunct: index))
+      case .quantified(let subject, let array, let function, false):
+        guard let element = array.type.element, function.comparison(subject.type.id, element) == .equal,
+          isSubject(subject), isValue(array), isCompatible(element, with: subject.type.id)
+        else { break }
+        found.append(KeyCondition(kind: .anyElement(array), subject: subject, conjunct: index))
+      case .column where isSubject(conjunct):
+        found.append(KeyCondition(kind: .equal(.bool(true)), subject: conjunct, conjunct: index))
+      case .not(let subject) where subject.isColumn && isSubject(subject):
+        found.append(KeyCondition(kind: .equal(.bool(false)), subject: subject, conjunct: index))
+      case .rowCompare(let comparison, let left, let right) where comparison != .equal && comparison != .notEqual:
+        let isGreater = comparison == .greater || comparison == .greaterOrEqual
+        for (isLower, subjects, values) in [(isGreater, left, right), (!isGreater, right, left)] {
+          let pairs = zip(subjects, values).prefix { subject, value in
+            isSubject(subject) && isValue(value) && isCompatible(value.type.id, with: subject.type.id)
+              && isCompatible(subject.withoutRelabel.type.id, with: subject.type.id)
+          }
+          guard let (subject, value) = pairs.first else { continue }
+          let bound = RangeBound(expression: value, inclusive: true, further: pairs.dropFirst().map(\.1))
+          found.append(
+            KeyCondition(
+              kind: isLower ? .lower(bound) : .upper(bound), subject: subject.withoutRelabel, conjunct: index,
+              isExact: false, further: pairs.dropFirst().map(\.0.withoutRelabel)))
+        }
+      case .or(let arms) where !isArm:
+        var known: [[KeyCondition]] = []
+        for arm in arms where known.last?.isEmpty != true {
+          known.append(find(arm.conjuncts.map(\.withoutRelabelledOperands), own: own, isArm: true, slots: slots))
+        }
+        found += common(known, conjunct: index, areSingle: arms.allSatisfy { $0.conjuncts.count == 1 })
+      case .call(let function, let operands) where operands.count == 2 && operands.contains(where: \.isRange):
+        for (symbol, subject, value) in [("@>", operands[0], operands[1]), ("<@", operands[1], operands[0])]
+        where subject.isRange && isSubject(subject) && isValue(value) {
+          let isElement = value.type.id.info.category != .range
+          guard function.symbol == (isElement ? symbol : "&&"), isElement || value.type.id == subject.type.id else {
+            continue
+          }
+          found.append(KeyCondition(kind: .overlaps(value), subject: subject, conjunct: index, isExact: false))
+        }
+      case .isNull(let subject, false) where isSubject(subject):
+        found.append(KeyCondition(kind: .isNull, subject: subject, conjunct: index))
+      case .call(let function, let operands) where operands.count == 2 && operands.allSatisfy({ $0.type.id == .ltree }):
+        // What is below a path stands behind it.
+        guard function.symbol == "<@" || function.symbol == "@>" else { break }
+        let (subject, above) = function.symbol == "<@" ? (operands[0], operands[1]) : (operands[1], operands[0])
+        guard isSubject(subject), isValue(above) else { break }
+        let end = TypedExpression(.call(LabelPath.behind, [above]), SQLType(.ltree))
+        found.append(
+          KeyCondition(
+            kind: .prefix(
+              lower: RangeBound(expression: above, inclusive: true),
+              upper: RangeBound(expression: end, inclusive: false)),
+            subject: subject, conjunct: index, isExact: false))
+      case .call(let function, let operands):
+        guard case .like(false, false)? = function.intrinsic, operands.count == 2, isSubject(operands[0]),
+          operands[0].type.id == .text || operands[0].type.id == .varchar,
+          case .bytes(let pattern)? = operands[1].constantValue, let prefix = likePrefix(pattern)
+        else { break }
+        found.append(
+          KeyCondition(
+            kind: .prefix(
+              lower: RangeBound(expression: .constant(.bytes(prefix), .text), inclusive: true),
+              upper: successor(prefix).map { RangeBound(expression: .constant(.bytes($0), .text), inclusive: false) }),
+            subject: operands[0], conjunct: index, isExact: false))
+      default: break
+      }
+    }
+    return found
+  }
+
+  /// What every arm of an OR says of one subject: that it is one of some values (`(a, b) IN ((1, 2), (3, 4))`), or on one side
+  /// of a value (`a < x OR a = x AND b < y`).
+  ///
+  /// - Parameter areSingle: whether no arm has more than one condition.
+  private static func common(_ arms: [[KeyCondition]], conjunct: Int, areSingle: Bool) -> [KeyCondition] {
+    var found: [KeyCondition] = []
+    for first in arms.first ?? [] {
+      let subject = first.subject
+      if case .equal = first.kind, let values = values(of: subject, arms) {
+        found.append(KeyCondition(kind: .anyOf(values), subject: subject, conjunct: conjunct, isExact: areSingle))
+        continue
+      }
+      for isLower in [true, false] {
+        guard let end = first.end(isLower: isLower),
+          arms.allSatisfy({
+            $0.contains { $0.subject.isSame(as: subject) && $0.end(isLower: isLower)?.isSame(as: end) == true }
+          })
+        else { continue }
+        let bound = RangeBound(expression: end, inclusive: true)
+        found.append(
+          KeyCondition(
+            kind: isLower ? .lower(bound) : .upper(bound), subject: subject, conjunct: conjunct, isExact: false))
+      }
+    }
+    return found
+  }
+
+  /// What the subject equals in each arm, constants once; nil if an arm does not say.
+  private static func values(of subject: TypedExpression, _ arms: [[KeyCondition]]) -> [TypedExpression]? {
+    var values: [TypedExpression] = []
+    var constants: Set<Datum> = []
+    arms: for arm in arms {
+      for condition in arm where condition.subject.isSame(as: subject) {
+        guard case .equal(let value) = condition.kind else { continue }
+        if value.constantValue.map({ constants.insert($0).inserted }) ?? true { values.append(value) }
+        continue arms
+      }
+      return nil
+    }
+    return values
+  }
+
+  /// The bytes before the first wildcard of a LIKE pattern; nil if there are none.
+  private static func likePrefix(_ pattern: [UInt8]) -> [UInt8]? {
+    var prefix: [UInt8] = []
+    var index = 0
+    while index < pattern.count {
+      let byte = pattern[index]
+      if byte == UInt8(ascii: "%") || byte == UInt8(ascii: "_") { break }
+      if byte == UInt8(ascii: "\\") {
+        index += 1
+        guard index < pattern.count else { return nil }
+      }
+      prefix.append(pattern[index])
+      index += 1
+    }
+    return prefix.isEmpty ? nil : prefix
+  }
+
+  /// The first byte string after all that begin with `prefix`. Text has no byte FF, so the last byte can be raised.
+  private static func successor(_ prefix: [UInt8]) -> [UInt8]? {
+    guard let last = prefix.lastIndex(where: { $0 < 0xFE }) else { return nil }
+    var next = Array(prefix[...last])
+    next[last] += 1
+    return next
+  }
+}
+
+extension TypedExpression {
+  fileprivate var isRange: Bool { type.id.info.category == .range }
+}

@@ -1,0 +1,87 @@
+internal import Values
+
+// Whether a partial index has all rows that a statement asks for. What cannot be shown counts as not so.
+
+extension Planner {
+  /// The parts of an index's predicate, over the scan's slots; nil unless every row that satisfies the conditions satisfies
+  /// them.
+  func impliedParts(
+    of index: IndexDescriptor?, _ scan: TableScan, _ conditions: [TypedExpression]
+  ) -> [TypedExpression]? {
+    guard let predicate = index?.predicate else { return [] }
+    guard let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) else { return nil }
+    let parts = parts(of: bound.shifted(by: scan.base))
+    return parts.allSatisfy { follows($0, from: conditions) } ? parts : nil
+  }
+
+  private func follows(_ part: TypedExpression, from conditions: [TypedExpression]) -> Bool {
+    if conditions.contains(where: { $0.isSame(as: part) || implies($0, part) }) { return true }
+    guard case .or(let arms) = part.node else { return false }
+    return arms.contains { $0.conjuncts.allSatisfy { follows($0, from: conditions) } }
+  }
+
+  private func implies(_ condition: TypedExpression, _ part: TypedExpression) -> Bool {
+    if case .isNull(let subject, true) = part.node {
+      if let slot = subject.columnSlot { return rejectsNulls(condition, [slot]) }
+      guard let (_, left, right) = condition.comparison else { return false }
+      return left.isSame(as: subject) || right.isSame(as: subject)
+    }
+    if let (slot, values) = condition.possibleValues {
+      return part.goesByOrder && values.allSatisfy { holds(part, where: slot, is: $0) }
+    }
+    // What holds of an interval's end holds of all that lies further in.
+    guard let (comparison, slot, end) = condition.comparedColumn, let (other, _, _) = part.comparedColumn,
+      let side = comparison.isLowerBound, side == other.isLowerBound
+    else { return false }
+    return holds(part, where: slot, is: end)
+  }
+
+  private func holds(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> Bool {
+    let known = part.rewritten { $0.columnSlot == slot ? .constant(value, $0.type) : $0 }
+    var context = EvaluationContext(arena: Arena(initialBytes: 256), format: binder.resolver.format)
+    return known.folded(&context).constantValue == .bool(true)
+  }
+}
+
+extension TypedExpression {
+  /// The column, also under a cast to a type of the same order.
+  private var orderedColumn: FrameSlot? {
+    KeyConditions.isCompatible(withoutRelabel.type.id, with: type.id) ? withoutRelabel.columnSlot : nil
+  }
+
+  /// `column op constant`.
+  fileprivate var comparedColumn: (Intrinsic.Comparison, FrameSlot, Datum)? {
+    guard let (comparison, left, right) = comparison, KeyConditions.isCompatible(left.type.id, with: right.type.id)
+    else { return nil }
+    if let slot = left.orderedColumn, let value = right.constantValue { return (comparison, slot, value) }
+    if let slot = right.orderedColumn, let value = left.constantValue { return (comparison.flipped, slot, value) }
+    return nil
+  }
+
+  /// The few values that the condition leaves a column.
+  fileprivate var possibleValues: (FrameSlot, [Datum])? {
+    if let (comparison, slot, value) = comparedColumn { return comparison == .equal ? (slot, [value]) : nil }
+    switch node {
+    case .column(let slot): return (slot, [.bool(true)])
+    case .not(let inner): return inner.columnSlot.map { ($0, [.bool(false)]) }
+    case .inList(let subject, let list, let function, false):
+      guard list.count <= 100, case let values = list.compactMap(\.constantValue), values.count == list.count,
+        function.comparison(subject.type.id, subject.type.id) == .equal, let slot = subject.orderedColumn
+      else { return nil }
+      return (slot, values)
+    default: return nil
+    }
+  }
+
+  /// Whether the condition is the same for values that are equal: `1.0` and `1.00` differ as text.
+  fileprivate var goesByOrder: Bool {
+    switch node {
+    case .column: true
+    case .and, .or, .not, .isTruth: children.allSatisfy(\.goesByOrder)
+    case .inList(let subject, let list, let function, _):
+      subject.orderedColumn != nil && list.allSatisfy { $0.constantValue != nil }
+        && function.comparison(subject.type.id, subject.type.id) == .equal
+    default: comparedColumn != nil
+    }
+  }
+}

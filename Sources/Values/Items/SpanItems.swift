@@ -1,0 +1,85 @@
+package import Syntax
+
+// Ranges over integers, dates and timestamps as items, so that those which overlap another are found.
+//
+//   00                           an empty range
+//   1 + level · lower end        8 bytes, big-endian, sign bit inverted; no lower end is the least number
+//
+// A range is of the first level L for which its ends are less than 4^L apart. What overlaps [a, b] on that level therefore begins
+// in (a − 4^L, b]: one interval of entries for each level, and few of them are in it for nothing. A multirange has the items
+// of its ranges.
+
+enum SpanItems {
+  private static let empty: [UInt8] = [0]
+  private static let levels = 0...32
+
+  static func takes(_ type: TypeID) -> Bool {
+    RangeType.all.contains { ($0.id == type || $0.multirange == type) && $0.subtype != .numeric }
+  }
+
+  /// Both ends count as within: the condition itself is exact.
+  private static func ends(_ value: Value) throws(SQLError) -> [(lower: Int64, upper: Int64)] {
+    try RangeSet(value).spans.map {
+      ($0.lower.isInfinite ? .min : $0.lower.value.int, $0.upper.isInfinite ? .max : $0.upper.value.int)
+    }
+  }
+
+  private static func item(_ level: Int, _ place: UInt64) -> [UInt8] {
+    [UInt8(1 + level)] + (0..<8).map { UInt8(truncatingIfNeeded: place >> UInt64(56 - 8 * $0)) }
+  }
+  private static func place(_ end: Int64) -> UInt64 { UInt64(bitPattern: end) ^ 1 << 63 }
+
+  static func items(of value: Value) throws(SQLError) -> [[UInt8]] {
+    let ends = try ends(value)
+    guard !ends.isEmpty else { return [empty] }
+    return ends.map { lower, upper in
+      item((65 - (place(upper) &- place(lower)).leadingZeroBitCount) / 2, place(lower))
+    }
+  }
+
+  /// What a row must have for `column symbol query`, where the query is a range, a multirange or one value.
+  static func need(_ symbol: String, _ query: Value, _ type: TypeID) throws(SQLError) -> ItemNeed {
+    guard RangeType.of(type) != nil else { return overlapping(query.int, query.int) }
+    if symbol == "=" { return .all(try items(of: query).map { .item($0) }) }
+    let ends = try ends(query)
+    // Everything contains what is empty; what contains more, has its first end.
+    if symbol == "@>" { return ends.first.map { overlapping($0.lower, $0.lower) } ?? .anything }
+    return .any(ends.map { overlapping($0.lower, $0.upper) } + (symbol == "<@" ? [.item(empty)] : []))
+  }
+
+  private static func overlapping(_ lower: Int64, _ upper: Int64) -> ItemNeed {
+    .ranges(
+      levels.map { level in
+        let reach = UInt64.max >> UInt64(64 - 2 * level)
+        return (item(level, place(lower) - min(reach, place(lower))), item(level, place(upper)) + [KeyCodec.afterAll])
+      })
+  }
+}
+
+/// Where the ranges that overlap another begin, among keys in the order of ranges (KeyCodec.swift).
+package enum RangeKeys {
+  /// Writes an interval of a key column's encodings that holds the ranges which begin within `query`, a range or one value.
+  /// False if it is empty.
+  package static func interval(
+    _ query: Value, isRange: Bool, _ column: KeyColumn, _ start: inout ByteBuffer, _ end: inout ByteBuffer
+  ) throws(SQLError) -> Bool {
+    guard let type = RangeType.of(column.type.id) else { throw RangeSet.damaged() }
+    var (lower, upper) = (query, query)
+    if isRange {
+      guard let span = try RangeSet(query).spans.first else { return false }
+      (lower, upper) = (span.lower.value, span.upper.value)
+    }
+    start.append([KeyCodec.present, 1])
+    end.append([KeyCodec.present, 1])
+    for (value, isStart) in [(lower, true), (upper, false)] where !value.isNull {
+      if isStart { append(value, type, to: &start) } else { append(value, type, to: &end) }
+    }
+    end.append(KeyCodec.afterAll)
+    return true
+  }
+
+  private static func append(_ value: Value, _ type: RangeType, to key: inout ByteBuffer) {
+    key.append(1 as UInt8)
+    KeyCodec.appendValue(value, type.subtype, &key)
+  }
+}
