@@ -40,8 +40,7 @@ protocol StatementServices: AnyObject {
   func setSetting(_ name: String, _ value: String, local: Bool) throws(SQLError) -> String
   /// For a function, which may be called for every row: without the lists of what the session has.
   func systemContext() -> SystemContext
-  /// For the rows of a system relation: with all.
-  func relationContext() -> SystemContext
+  func rows(of scan: SystemScan) throws(SQLError) -> SystemRows
   /// What ends the statement.
   var stop: StopSignal { get }
   /// Throws where the statement is to end.
@@ -166,7 +165,7 @@ final class ExecutionState: EvaluationHost {
   /// Where parts of the statement change rows: the keys of the rows that were changed. A row is changed by one part, once.
   @exclusivity(unchecked) var touched: Set<[UInt8]> = []
   /// The rows of system relations by who reads them, who may be a join or a subquery that begins anew for every row.
-  private var systemRows: [ObjectIdentifier: (relation: ObjectID, rows: [[Datum]])] = [:]
+  private var systemRows: [ObjectIdentifier: (relation: ObjectID, rows: SystemRows)] = [:]
   /// Executions so far: tells operators that are opened again whether it is the same one.
   @exclusivity(unchecked) private(set) var generation = 0
   private var sampling: (generation: Int, seed: UInt64)?
@@ -248,13 +247,14 @@ final class ExecutionState: EvaluationHost {
     if !checks.queue.isEmpty { _ = checks.take() }
   }
 
-  func rows(of relation: SystemRelation, for source: RowSource) throws(SQLError) -> [[Datum]] {
+  func rows(of scan: SystemScan, for source: RowSource) throws(SQLError) -> SystemRows {
     // A sequence is read as it is now, the others as when the statement first looked.
+    let relation = scan.relation
     guard relation.schema == .systemSchema || relation.schema == .informationSchema else {
-      return try relation.rows(services.relationContext())
+      return try services.rows(of: scan)
     }
     if let known = systemRows[ObjectIdentifier(source)], known.relation == relation.id { return known.rows }
-    let rows = try relation.rows(services.relationContext())
+    let rows = try services.rows(of: scan)
     systemRows[ObjectIdentifier(source)] = (relation.id, rows)
     return rows
   }

@@ -547,7 +547,7 @@ final class ModificationRunner {
   private static func isJoined(_ source: PlanNode) -> Bool {
     switch source.kind {
     case .scan, .members: return false
-    case .filter(let inner, _), .project(let inner, _): return isJoined(inner)
+    case .filter(let inner, _), .gate(let inner, _), .project(let inner, _): return isJoined(inner)
     default: return true
     }
   }

@@ -317,12 +317,16 @@ final class IndexScanSource: TableSource {
   @exclusivity(unchecked) private var position = 0
   private var rowKey = ByteBuffer(capacity: 64)
   @safe @exclusivity(unchecked) private var isSkipping = false
+  private let entryFilter: CompiledExpression?
   /// Columns to take from the entry: the index's in order, then the primary key's; nil for those that nobody needs.
   private let entryColumns: [(column: KeyColumn, slot: FrameSlot?)]
   private let rowKeyColumns: [(column: KeyColumn, slot: FrameSlot?)]
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
-    let wanted = Set(plan.filterPlaces + plan.otherPlaces)
+    let wanted =
+      plan.entryFilter.map { Set($0.columnsUsed.map { $0 - plan.scan.base }) }
+      ?? Set(plan.filterPlaces + plan.otherPlaces)
+    entryFilter = try plan.entryFilter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
     var taken: Set<Int> = []
     func columns(_ keys: [IndexKey]) -> [(column: KeyColumn, slot: FrameSlot?)] {
       keys.map { key in
@@ -372,6 +376,10 @@ final class IndexScanSource: TableSource {
         try tick()
         let key = unsafe Bytes(rows.key(place))
         let entry = unsafe Bytes(rows.value(place))
+        if let entryFilter {
+          try decode(key, entry)
+          guard unsafe try entryFilter.holds(frame, &context) else { continue }
+        }
         if isSkipping { return true }
         if plan.path.isIndexOnly {
           try decode(key, entry)

@@ -53,33 +53,6 @@ func compile(_ expressions: [TypedExpression]) throws(SQLError) -> [CompiledExpr
   return compiled
 }
 
-/// The rows of a system relation.
-final class SystemSource: EvaluatingSource {
-  private let relation: SystemRelation
-  private let slots: [FrameSlot]
-  private var rows: [[Datum]] = []
-  private var index = 0
-
-  init(_ state: ExecutionState, _ relation: SystemRelation, _ slots: [FrameSlot]) {
-    self.relation = relation
-    self.slots = slots
-    super.init(state)
-  }
-  override func open() throws(SQLError) {
-    rows = try state.rows(of: relation, for: self)
-    index = 0
-  }
-  override func next() throws(SQLError) -> Bool {
-    guard index < rows.count else { return false }
-    try tick()
-    arena.reset()
-    for (slot, datum) in zip(slots, rows[index]) { frame[slot] = datum.value(in: arena) }
-    index += 1
-    return true
-  }
-  override func close() { rows = [] }
-}
-
 /// Rows for which a condition holds.
 final class FilterSource: EvaluatingSource {
   private let input: RowSource
@@ -101,6 +74,27 @@ final class FilterSource: EvaluatingSource {
     }
     return false
   }
+  override func close() { input.close() }
+}
+
+/// Gives all rows of its input, or does not open it.
+final class GateSource: EvaluatingSource {
+  private let input: RowSource
+  private let condition: CompiledExpression
+  private var isOpen = false
+
+  init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression) throws(SQLError) {
+    self.input = input
+    self.condition = try CompiledExpression(condition, asCondition: true)
+    super.init(state)
+  }
+  override func open() throws(SQLError) {
+    refresh()
+    arena.reset()
+    isOpen = unsafe try condition.holds(frame, &context)
+    if isOpen { try input.open() }
+  }
+  override func next() throws(SQLError) -> Bool { isOpen ? try input.next() : false }
   override func close() { input.close() }
 }
 

@@ -33,11 +33,12 @@ struct SourceBuilder {
       for part in plan.parts { inputs.append(try build(part.plan)) }
       return plan.order.isEmpty
         ? try AppendedMembersSource(state, plan, inputs) : try MergedMembersSource(state, plan, inputs)
-    case .system(let relation, let slots, _): return SystemSource(state, relation, slots)
+    case .system(let scan): return try SystemSource(state, scan)
     case .values(let rows, let slots): return try ValuesSource(state, rows, slots)
     case .constants(let rows, let slots): return ConstantRowsSource(state, rows, slots)
     case .function(let function): return try FunctionSource(state, function, input: nil)
     case .filter(let input, let condition): return try FilterSource(state, try build(input), condition)
+    case .gate(let input, let condition): return try GateSource(state, try build(input), condition)
     case .project(let input, let items): return try ProjectSource(state, try build(input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try build(input))
     case .nestedLoop(let kind, let outer, let inner, let condition, let innerSlots):

@@ -165,10 +165,8 @@ final class JoinPlanner {
     Part(node: node, set: bit(index), slots: cluster.leaves[index].slots)
   }
 
-  private func join(_ a: Part, _ b: Part) -> Part { join(a, b, keepsOrder: false)! }
-
-  /// - Parameter keepsOrder: the rows of `a` stay in their order; nil if they cannot.
-  private func join(_ a: Part, _ b: Part, keepsOrder: Bool) -> Part? {
+  /// - Parameter keepsOrder: the rows of `a` stay in their order.
+  private func join(_ a: Part, _ b: Part, keepsOrder: Bool = false) -> Part {
     let set = a.set | b.set
     let rows = order.rows(set)
     let leaf = b.leaf.map { cluster.leaves[$0] }
@@ -178,7 +176,7 @@ final class JoinPlanner {
     let above = kind == .inner ? [] : fresh
     let needed = cluster.needed(behind: set).union(planner.slots(above))
     let join = Join(kind: kind, conditions: conditions, rows: rows, needed: needed)
-    guard let joined = keepsOrder ? looked(a, b, join) : cheapest(a, b, join) else { return nil }
+    let joined = keepsOrder ? looked(a, b, join) ?? tried(a, b, join) : cheapest(a, b, join)
     var node = planner.filtered(joined, above)
     node.rows = rows
     let slots = kind == .semi || kind == .anti ? a.slots : a.slots.union(b.slots)
@@ -191,11 +189,10 @@ final class JoinPlanner {
   /// more than its rows. Nil where that is not possible, or not cheaper than to sort.
   private func inOrder(_ wanted: [SortKey], _ limit: Double?, otherwise: PlanNode) -> Part? {
     guard !wanted.isEmpty || limit != nil else { return nil }
-    let keys = planner.slots(wanted.map(\.expression))
-    let possible = cluster.leaves.indices.filter { index in
-      order.relations[index].requires == 0 && keys.isSubset(of: cluster.leaves[index].slots)
+    let found = cluster.leaves.indices.compactMap { index -> (part: Part, cost: Double)? in
+      guard order.relations[index].requires == 0 else { return nil }
+      return inOrder(from: index, wanted, limit, otherwise: otherwise)
     }
-    let found = possible.compactMap { inOrder(from: $0, wanted, limit, otherwise: otherwise) }
     return found.min { $0.cost < $1.cost }?.part
   }
 
@@ -203,31 +200,47 @@ final class JoinPlanner {
     from first: Int, _ wanted: [SortKey], _ limit: Double?, otherwise: PlanNode
   ) -> (part: Part, cost: Double)? {
     let leaf = cluster.leaves[first]
+    // The first keys are enough: rows that are equal in those are sorted together.
+    let own = Array(wanted.prefix { planner.slots($0.expression).isSubset(of: leaf.slots) })
+    guard wanted.isEmpty || !own.isEmpty else { return nil }
     var found = part(
       first,
       planner.plan(
-        leaf.plan, needed: cluster.needed(behind: bit(first)), filters: leaf.filters, wanted: wanted, limit: limit))
-    guard Planner.satisfies(found.node.order, wanted) else { return nil }
+        leaf.plan, needed: cluster.needed(behind: bit(first)), filters: leaf.filters, wanted: own, limit: limit))
+    let shared = Planner.shared(found.node.order, wanted)
+    guard shared == wanted.count || shared > 0 && limit != nil else { return nil }
+    let groups = planner.groups(wanted.prefix(shared).map(\.expression), of: max(found.node.rows, 1))
     var left = Set(cluster.leaves.indices).subtracting([first])
     while !left.isEmpty {
       let possible = left.filter {
-        order.relations[$0].requires & ~found.set == 0 && lookup($0, from: found.set) != nil
+        order.relations[$0].requires & ~found.set == 0 && (lookup($0, from: found.set) != nil || isSmall($0))
       }
       let sized = possible.map { (relation: $0, rows: order.rows(found.set | bit($0))) }
-      guard let next = sized.min(by: { ($0.rows, $0.relation) < ($1.rows, $1.relation) })?.relation,
-        let joined = join(found, part(next, bases[next]), keepsOrder: true)
-      else { return nil }
-      found = joined
+      guard let next = sized.min(by: { ($0.rows, $0.relation) < ($1.rows, $1.relation) })?.relation else { return nil }
+      found = join(found, part(next, bases[next]), keepsOrder: true)
       left.remove(next)
     }
     let rows = max(found.node.rows, 1)
-    let taken = min(1, (limit ?? rows) / rows)
-    let cost = found.node.cost * taken
+    let taken = min(1, (limit ?? rows) / rows + (shared < wanted.count ? 1 / groups : 0))
+    let cost = found.node.startup + (found.node.cost - found.node.startup) * taken
     var sorting =
       max(otherwise.rows, 2) * min(max(otherwise.rows, 2), limit ?? .infinity).logarithm * Planner.Cost.compare
     if wanted.isEmpty { sorting = 0 }
     // The rows that are wanted may come late: what is sure goes before what is a little cheaper.
     return cost * 1.5 < otherwise.cost + sorting ? (found, cost) : nil
+  }
+
+  /// Whether all its rows can be tried with each row of the others.
+  private func isSmall(_ relation: Int) -> Bool { bases[relation].rows <= 100 && !cluster.leaves[relation].isLateral }
+
+  /// Keeps the order of `a`, as a hash table that spills would not.
+  private func tried(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
+    let saved = b.slots.intersection(join.needed.union(planner.slots(join.conditions)))
+    var node = planner.product(
+      join.kind, a.node, b.node, TypedExpression.conjunction(planner.ordered(join.conditions)), saved: saved.sorted(),
+      cost: a.node.cost + b.node.cost, rows: join.rows)
+    node.startup += b.node.cost
+    return node
   }
 
   // MARK: Lookups
@@ -253,7 +266,11 @@ final class JoinPlanner {
       leaf.kind == .inner
       ? cluster.equalities(bit(relation), others) + cluster.newConditions(others, bit(relation)) : leaf.on
     let found = planner.lookup(leaf.plan, needed: needed, filters: leaf.filters + conditions)
-    return found == nil && leaf.isLateral ? planner.filtered(bases[relation], conditions) : found
+    if let found { return found }
+    if leaf.isLateral { return planner.filtered(bases[relation], conditions) }
+    guard !conditions.isEmpty else { return nil }
+    return planner.lookup(
+      derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: leaf.filters + conditions)
   }
 
   private func single(_ set: RelationSet) -> Int? { set.nonzeroBitCount == 1 ? set.trailingZeroBitCount : nil }

@@ -90,11 +90,23 @@ package struct AccessPath: Sendable {
 package struct ScanPlan: Sendable {
   package var scan: TableScan
   package var path: AccessPath
+  /// Tested on each entry of an index, before its row is fetched.
+  package var entryFilter: TypedExpression?
   /// Tested on each row.
   package var filter: TypedExpression?
   /// Places of the columns to decode, those of the filter first.
   package var filterPlaces: [Int]
   package var otherPlaces: [Int]
+}
+
+package struct SystemScan: Sendable {
+  package var relation: SystemRelation
+  package var slots: [FrameSlot]
+  package var alias: String
+  /// The columns that are read.
+  package var places: [Int]
+  /// What columns are equal to; a filter above tests it.
+  package var keys: [(place: Int, value: TypedExpression)] = []
 }
 
 package struct HashKey: Sendable {
@@ -110,11 +122,13 @@ package indirect enum PhysicalOperator: Sendable {
   /// A condition that is false: no rows.
   case empty
   case scan(ScanPlan)
-  case system(SystemRelation, slots: [FrameSlot], alias: String)
+  case system(SystemScan)
   case values([[TypedExpression]], slots: [FrameSlot])
   case constants(ConstantRows, slots: [FrameSlot])
   case function(FunctionScanNode)
   case filter(PlanNode, TypedExpression)
+  /// All rows or none, by a condition that reads none of them.
+  case gate(PlanNode, TypedExpression)
   case project(PlanNode, [(slot: FrameSlot, expression: TypedExpression)])
   case projectSet(PlanNode, FunctionScanNode)
   /// `inner` is opened again for every row of `outer`, whose slots it may read.
@@ -147,6 +161,8 @@ package struct PlannedSubquery: Sendable {
   package var columns: [TypedExpression]
   /// Computed once for the statement.
   package var isConstant: Bool
+  /// It has become a join, and is not run by itself.
+  package var isJoined: Bool
   package var keys: Keys?
 
   /// An EXISTS that is correlated by equalities alone, without those: see HashedExistence.
@@ -199,13 +215,16 @@ package struct PlannedStatement: Sendable {
   /// Whether a function of the user's is called that may write.
   package var callsVolatileRoutines = false
   package var catalogVersion: UInt64
+  /// Whether parameters stand where their values could change the plan.
+  package var comparesParameters = false
 }
 
 extension PhysicalOperator {
   package var inputs: [PlanNode] {
     switch self {
     case .oneRow, .empty, .scan, .system, .values, .constants, .function, .common, .working: []
-    case .filter(let input, _), .project(let input, _), .projectSet(let input, _), .materialize(let input, _),
+    case .filter(let input, _), .gate(let input, _), .project(let input, _), .projectSet(let input, _),
+      .materialize(let input, _),
       .aggregate(_, let input, _), .window(_, let input, _), .distinct(let input, _, _, _), .sort(let input, _, _, _),
       .topN(let input, _, _, _, _), .limit(let input, _, _, _), .lock(_, let input):
       [input]

@@ -187,7 +187,7 @@ struct PlanPrinter {
   private func title(_ node: PlanNode) -> String {
     switch node.kind {
     case .oneRow: return "Result"
-    case .empty: return "Result"
+    case .empty, .gate: return "Result"
     case .scan(let plan):
       let relation = relation(plan.scan, node)
       let path = plan.path
@@ -200,8 +200,9 @@ struct PlanPrinter {
         return "Index Scan \(path.reverse ? "Backward " : "")using \(primary.name) on \(relation)"
       }
       return "Seq Scan on \(relation)"
-    case .system(let relation, _, let alias):
-      return "Seq Scan on \(relation.name)\(alias == relation.name ? "" : " \(alias)")"
+    case .system(let scan):
+      let alias = scan.alias == scan.relation.name ? "" : " \(scan.alias)"
+      return "\(scan.keys.isEmpty ? "Seq" : "Index") Scan on \(scan.relation.name)\(alias)"
     case .values, .constants: return "Values Scan"
     case .function(let function):
       if case .set(let set, _)? = function.items.first?.call {
@@ -251,7 +252,9 @@ struct PlanPrinter {
       if let condition = TypedExpression.conjunction(plan.path.conditions) {
         detail(depth, plan.path.identities == nil ? "Index Cond" : "TID Cond", printer.condition(condition))
       }
+      if let filter = plan.entryFilter { detail(depth, "Index Filter", printer.condition(filter)) }
       if let filter = plan.filter { detail(depth, "Filter", printer.condition(filter)) }
+    case .gate(_, let condition): detail(depth, "One-Time Filter", printer.condition(condition))
     case .filter(_, let condition): detail(depth, "Filter", printer.condition(condition))
     case .nestedLoop(_, _, _, let condition, _):
       if let condition { detail(depth, "Join Filter", printer.condition(condition)) }

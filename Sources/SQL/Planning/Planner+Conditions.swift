@@ -5,7 +5,7 @@ internal import Values
 // 1. What does not depend on rows is computed: `day < date '1994-01-01' + interval '1 year'` compares with a constant.
 // 2. Dates and timestamps are compared as what the column is. The comparison of different types converts both sides for every
 //    row, and no index has its order.
-// 3. Rows are equal where their columns are.
+// 3. NOT goes inward, and what constants decide is decided (Planner+Logic.swift).
 // 4. What stands in every arm of an OR is a part of its own.
 
 extension Planner {
@@ -14,7 +14,26 @@ extension Planner {
     condition.conjuncts.flatMap { part -> [TypedExpression] in
       // Lists may be as long as memory, and are constants already.
       if case .inList(_, let list, _, _) = part.node, list.count > 100 { return [part] }
-      return folded(part).rewritten { withPlainDates(byColumns($0)) }.conjuncts.flatMap(\.withCommonParts)
+      return asCondition(plain(withValues(part))).flatMap(\.withCommonParts)
+    }
+  }
+
+  /// An expression as it stands in the parts of conditions.
+  func plain(_ expression: TypedExpression) -> TypedExpression {
+    folded(folded(expression).rewritten { withPlainDates(simplified($0)) })
+  }
+
+  /// With constants for the parameters whose values are known, but for long ones: trying those on samples takes too long.
+  func withValues(_ expression: TypedExpression) -> TypedExpression {
+    guard expression.hasParameter else { return expression }
+    comparesParameters = true
+    guard let values else { return expression }
+    return expression.rewritten { part in
+      guard case .parameter(let number) = part.node, part.type.id != .unknown, part.type.id != .record,
+        let value = values[number]
+      else { return part }
+      if case .bytes(let bytes) = value, bytes.count > 8192 { return part }
+      return .constant(value, part.type, at: part.position)
     }
   }
 
@@ -26,26 +45,15 @@ extension Planner {
   func folded(_ expression: TypedExpression) -> TypedExpression {
     let isWorthwhile = expression.contains { part in
       switch part.node {
-      case .call, .cast: !part.children.isEmpty && part.children.allSatisfy { $0.constantValue != nil }
+      case .call, .cast, .array, .isNull, .not, .isTruth, .inList, .coalesce, .nullif:
+        !part.children.isEmpty && part.children.allSatisfy { $0.constantValue != nil }
+      case .and(let parts), .or(let parts): parts.contains { $0.constantValue != nil }
       default: false
       }
     }
     guard isWorthwhile else { return expression }
     var context = EvaluationContext(arena: Arena(initialBytes: 256), format: binder.resolver.format)
     return expression.folded(&context)
-  }
-
-  /// `(a, b) = (x, y)` as `a = x AND b = y`, which indexes and hash tables can use.
-  private func byColumns(_ expression: TypedExpression) -> TypedExpression {
-    guard case .rowCompare(.equal, let left, let right) = expression.node else { return expression }
-    var parts: [TypedExpression] = []
-    for (a, b) in zip(left, right) {
-      guard let part = try? binder.resolver.operatorCall("=", a, b, at: expression.position),
-        part.comparison?.0 == .equal
-      else { return expression }
-      parts.append(part)
-    }
-    return TypedExpression.conjunction(parts) ?? expression
   }
 
   // MARK: Dates
@@ -60,7 +68,12 @@ extension Planner {
     ] where column.columnSlot != nil {
       if let plain = compared(column, op, with: value) { return plain }
     }
-    return expression
+    // Of two relations' columns: as one type they can be hashed.
+    guard comparison == .equal, operands.allSatisfy({ !slots($0).isEmpty }) else { return expression }
+    let wider = operands.contains { $0.type.id == .timestamptz } ? SQLType.timestamptz : .timestamp
+    let alike = operands.compactMap { try? binder.resolver.coerce($0, to: wider, .implicit) }
+    guard alike.count == 2 else { return expression }
+    return (try? binder.resolver.operatorCall("=", alike[0], alike[1], at: expression.position)) ?? expression
   }
 
   /// The comparison as one of two values of the column's type; nil where it must stay as it is.

@@ -266,7 +266,7 @@ extension Planner {
       cost: cost + JoinCost.hash(kept: right.rows, others: left.rows, output: rows))
   }
 
-  private func product(
+  func product(
     _ kind: JoinKind, _ outer: PlanNode, _ inner: PlanNode, _ condition: TypedExpression?, saved: [FrameSlot],
     cost: Double, rows: Double
   ) -> PlanNode {
@@ -283,72 +283,6 @@ extension Planner {
     case .oneRow, .common, .working, .materialize: true
     case .values(let rows, _): rows.count < 10
     default: false
-    }
-  }
-
-  /// The right side as a scan whose bounds come from the left row; nil if no index helps.
-  func lookup(
-    _ right: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression]
-  ) -> PlanNode? {
-    switch right {
-    case .scan(var scan):
-      if let key = scan.keySlot ?? scan.possibleKeySlot {
-        // The key is known when the row has passed the scan's own filter.
-        guard !slots(filters).contains(key) else {
-          return byIdentities(scan, key: key, needed: needed, filters: filters).flatMap { isLookup($0) ? $0 : nil }
-        }
-        if needed.contains(key) { scan.keySlot = key }
-      }
-      let node = self.scan(scan, needed: needed, filters: filters, wanted: [], limit: nil)
-      return isLookup(node) ? node : nil
-    case .filter(let input, let condition):
-      return lookup(input, needed: needed, filters: filters + condition.conjuncts)
-    case .project(let input, let items):
-      let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
-      guard filters.allSatisfy({ canReplace(own.keys, in: $0) }) else { return nil }
-      let substituted = filters.map { substitute($0, own) }
-      guard !items.contains(where: { $0.expression.callsVolatile }),
-        let inner = lookup(
-          input, needed: needed.union(slots(items.map(\.expression))), filters: substituted)
-      else { return nil }
-      return PlanNode(
-        .project(inner, items), rows: inner.rows, startup: inner.startup, cost: inner.cost + inner.rows * Cost.test)
-    case .setOperation(let operation) where operation.kind == .union && operation.all:
-      return lookup(operation, filters: filters)
-    default: return nil
-    }
-  }
-
-  /// In each part of a UNION ALL.
-  private func lookup(_ operation: SetOperationNode, filters: [TypedExpression]) -> PlanNode? {
-    guard filters.allSatisfy({ canReplace(operation.slots, in: $0) }) else { return nil }
-    var found: [(plan: PlanNode, columns: [TypedExpression])] = []
-    for part in parts(of: operation) {
-      let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
-      let own = filters.map { substitute($0, map) }
-      guard !part.columns.contains(where: \.callsVolatile),
-        let node = lookup(part.plan, needed: slots(part.columns), filters: own)
-      else { return nil }
-      found.append((node, part.columns))
-    }
-    return PlanNode(
-      .append(found, slots: operation.slots), rows: found.reduce(0) { $0 + $1.plan.rows },
-      cost: found.reduce(0) { $0 + $1.plan.cost })
-  }
-
-  /// Whether a scan reads other rows for each row of the left side.
-  private func isLookup(_ node: PlanNode) -> Bool {
-    switch node.kind {
-    case .scan(let plan):
-      guard node.hasBounds else { return false }
-      // Bounds that do not depend on the left row would make it read the same rows again and again.
-      let own = Set(
-        plan.scan.table.columns.indices.map { plan.scan.base + $0 } + (plan.scan.keySlot.map { [$0] } ?? []))
-      return plan.path.conditions.contains { !slots($0).isSubset(of: own) }
-    case .members(let members): return members.parts.allSatisfy { isLookup($0.plan) }
-    case .project(let input, _), .filter(let input, _): return isLookup(input)
-    case .append(let parts, _): return parts.allSatisfy { isLookup($0.plan) }
-    default: return false
     }
   }
 
@@ -389,102 +323,5 @@ extension Planner {
     let node = joinedAsWhole(
       .full, a, left.slots, b, right.slots, conditions, rows: a.rows + b.rows, needed: inner)
     return filtered(node, filters)
-  }
-
-  // MARK: Filters with subqueries
-
-  /// WHERE: subqueries that only ask for existence become joins, everything else goes down.
-  func filter(
-    _ input: LogicalPlan, _ condition: TypedExpression, needed: Set<FrameSlot>, filters: [TypedExpression],
-    wanted: [SortKey], limit: Double?
-  ) -> PlanNode {
-    let (tree, plain) = withoutExistence(input, condition)
-    let all = plain + filters
-    return plan(tree, needed: needed, filters: all, wanted: wanted, limit: limit)
-  }
-
-  private func withoutExistence(
-    _ input: LogicalPlan, _ condition: TypedExpression
-  ) -> (tree: LogicalPlan, plain: [TypedExpression]) {
-    var plain: [TypedExpression] = []
-    var tree = input
-    for part in parts(of: condition) {
-      if let joined = existenceJoin(part, tree) { tree = joined } else { plain.append(part) }
-    }
-    return (tree, plain)
-  }
-
-  /// `EXISTS (…)`, `NOT EXISTS (…)`, `x IN (…)` as a semi or anti join over `input`; nil if it cannot be one.
-  private func existenceJoin(_ condition: TypedExpression, _ input: LogicalPlan) -> LogicalPlan? {
-    var isAnti = false
-    var test = condition
-    if case .not(let inner) = condition.node {
-      isAnti = true
-      test = inner
-    }
-    guard case .subplan(let id, let arguments) = test.node else { return nil }
-    let subquery = binder.subqueries[id]
-    let inputSlots = input.slots
-    var conditions: [TypedExpression] = []
-    switch subquery.kind {
-    case .exists: break
-    case .quantified(let comparisons, false, false) where !isAnti:
-      for (index, function) in comparisons.enumerated() {
-        let column = subquery.query.columns[index].expression
-        guard function.comparison(arguments[index].type.id, column.type.id) == .equal else { return nil }
-        conditions.append(TypedExpression(.call(function, [arguments[index], column]), .bool, at: condition.position))
-      }
-    default: return nil
-    }
-    guard !subquery.query.columns.contains(where: { $0.expression.callsVolatile }),
-      let (plan, pulled) = pullUp(subquery.query.plan)
-    else { return nil }
-    conditions += pulled
-    let free = binder.freeSlots(of: BoundQuery(plan: plan, columns: []))
-    guard free.isEmpty, !plan.slots.isEmpty else { return nil }
-    // The conditions must connect the two sides, or it is an existence test that is computed once.
-    guard conditions.contains(where: { !slots($0).isDisjoint(with: inputSlots) }) else { return nil }
-    joinedSubqueries.insert(id)
-    return .join(isAnti ? .anti : .semi, input, plan, condition: TypedExpression.conjunction(conditions))
-  }
-
-  /// An EXISTS that is no join, under OR or in a select list, as the keys for which it is true; nil if it has none.
-  ///
-  /// - Parameter single: the plan that answers for one row.
-  func keys(of subquery: BoundSubquery, otherwise single: PlanNode) -> PlannedSubquery.Keys? {
-    guard case .exists = subquery.kind, !subquery.outer.isEmpty, subquery.query.plan.isTablesAlone,
-      subquery.query.plan.isRepeatable, let (inner, pulled) = pullUp(subquery.query.plan),
-      binder.freeSlots(of: BoundQuery(plan: inner, columns: [])).isEmpty
-    else { return nil }
-    let keys = pulled.compactMap { hashKey($0, Set(subquery.outer), inner.slots) }
-    guard keys.count == pulled.count, !keys.isEmpty else { return nil }
-    let whole = plan(inner, needed: slots(keys.map(\.build)))
-    let cost = whole.cost + whole.rows * Cost.hashBuild
-    let each = max(single.startup + (single.cost - single.startup) / max(single.rows, 1), Cost.point)
-    // A few rows are never worth more than their own keys: a serializable transaction meets all who write what it has read.
-    return PlannedSubquery.Keys(
-      plan: whole, keys: keys, questions: Int(min(max(cost / each / 4, single.hasBounds ? 100 : 2), 1e15)))
-  }
-
-  /// The plan without its correlated predicates, and those; nil where they cannot be taken out.
-  private func pullUp(_ plan: LogicalPlan) -> (LogicalPlan, [TypedExpression])? {
-    func isFree(_ plan: LogicalPlan) -> Bool { binder.freeSlots(of: BoundQuery(plan: plan, columns: [])).isEmpty }
-    switch plan {
-    case .filter(let input, let condition):
-      guard let (inner, pulled) = pullUp(input) else { return nil }
-      let own = inner.slots
-      let (kept, correlated) = split(condition.conjuncts) { $0.isSubset(of: own) }
-      if correlated.contains(where: \.hasSubplan) {
-        return nil
-      }
-      let rest = TypedExpression.conjunction(kept).map { LogicalPlan.filter(inner, $0) } ?? inner
-      return (rest, pulled + correlated)
-    case .project(let input, let items):
-      guard let (inner, pulled) = pullUp(input), slots(items.map(\.expression)).isSubset(of: inner.slots) else {
-        return nil
-      }
-      return (.project(inner, items), pulled)
-    default: return isFree(plan) ? (plan, []) : nil
-    }
   }
 }

@@ -37,6 +37,7 @@ extension Planner {
     _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, _ ties: [SortKey]?,
     needed: Set<FrameSlot>
   ) -> PlanNode {
+    let (count, offset) = (count.map { folded(withValues($0)) }, offset.map { folded(withValues($0)) })
     var expected: Double?
     if case .int(let n)? = count?.constantValue {
       expected = Double(n)
@@ -209,7 +210,7 @@ extension Planner {
   private func extremum(_ node: AggregateNode, _ inner: Set<FrameSlot>) -> PlanNode? {
     let call = node.aggregates[0].call
     guard call.function.kind == .minimum || call.function.kind == .maximum, !call.isDistinct, call.filter == nil,
-      call.arguments.count == 1, call.arguments[0].columnSlot != nil
+      call.arguments.count == 1, !call.arguments[0].callsVolatile, !call.arguments[0].hasSubplan
     else { return nil }
     let subject = call.arguments[0]
     let isMaximum = call.function.kind == .maximum
@@ -232,6 +233,9 @@ extension Planner {
   ) -> PlanNode {
     var node = window
     let own = Set(window.items.map(\.slot))
+    guard !own.isDisjoint(with: needed.union(slots(filters))) || !LogicalPlan.window(window).isRepeatable else {
+      return plan(window.input, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    }
     let partition = Set(window.partition.compactMap(\.columnSlot))
     let (below, above) = split(filters) { used in
       used.isDisjoint(with: own) && used.intersection(window.input.slots).isSubset(of: partition)
@@ -294,16 +298,20 @@ extension Planner {
 
   // MARK: Set operations
 
-  func setOperation(_ operation: SetOperationNode, filters: [TypedExpression]) -> PlanNode {
+  func setOperation(_ operation: SetOperationNode, needed: Set<FrameSlot>, filters: [TypedExpression]) -> PlanNode {
     if operation.kind == .union {
       let parts = parts(of: operation)
       let isMovable = !parts.contains { $0.columns.contains(where: \.callsVolatile) }
       let below = filters.filter { isMovable && canReplace(operation.slots, in: $0) }
       let above = filters.filter { !isMovable || !canReplace(operation.slots, in: $0) }
+      let read = needed.union(slots(above))
       let planned = parts.map { part -> (plan: PlanNode, columns: [TypedExpression]) in
         let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
         let pushed = below.map { substitute($0, map) }
-        return (plan(part.plan, needed: slots(part.columns).union(slots(pushed)), filters: pushed), part.columns)
+        let columns = zip(operation.slots, part.columns).map { slot, column in
+          read.contains(slot) || !operation.all || !isMovable ? column : .constant(.null, column.type)
+        }
+        return (plan(part.plan, needed: slots(columns).union(slots(pushed)), filters: pushed), columns)
       }
       let rows = planned.reduce(0) { $0 + $1.plan.rows }
       let cost = planned.reduce(0) { $0 + $1.plan.cost } + rows * 0.1
@@ -316,8 +324,17 @@ extension Planner {
       }
       return filtered(node, above)
     }
-    let left = plan(operation.left, needed: slots(operation.leftColumns))
-    let right = plan(operation.right, needed: slots(operation.rightColumns))
+    // Rows that are equal pass a comparison alike, so each side may leave out those that do not.
+    let shared = filters.filter {
+      $0.comparison.map { $1.isColumn && slots($2).isDisjoint(with: operation.slots) && !$2.callsVolatile } ?? false
+    }
+    func side(_ rows: LogicalPlan, _ columns: [TypedExpression]) -> PlanNode {
+      let map = Dictionary(zip(operation.slots, columns), uniquingKeysWith: { a, _ in a })
+      let pushed = columns.contains(where: \.callsVolatile) ? [] : shared.map { substitute($0, map) }
+      return plan(rows, needed: slots(columns), filters: pushed)
+    }
+    let left = side(operation.left, operation.leftColumns)
+    let right = side(operation.right, operation.rightColumns)
     var node = operation
     node.left = .oneRow
     node.right = .oneRow
@@ -398,11 +415,12 @@ extension LogicalPlan {
     }
   }
 
-  /// Whether nothing but one table is read.
+  /// Whether nothing but one table is read, or one after another.
   fileprivate var isOneTable: Bool {
     switch self {
     case .scan: true
     case .filter(let input, _), .project(let input, _): input.isOneTable
+    case .setOperation(let union): union.kind == .union && union.all && union.left.isOneTable && union.right.isOneTable
     default: false
     }
   }

@@ -53,7 +53,7 @@ extension Planner {
   func scan(
     _ scan: TableScan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
-    if (scan.guards + filters).contains(where: { $0.constantValue == .bool(false) || $0.constantValue == .null }) {
+    if (scan.guards + filters).contains(where: \.isNeverTrue) {
       return PlanNode(.empty, rows: 0, cost: 0)
     }
     if !scan.isOnly, binder.catalog.hasMembers(scan.table) {
@@ -101,9 +101,30 @@ extension Planner {
   }
 
   func scanPlan(_ scan: TableScan, _ path: AccessPath, _ filter: TypedExpression?, needed: Set<FrameSlot>) -> ScanPlan {
-    let filterPlaces = places(filter.map { slots($0) } ?? [], scan)
+    let conditions = filter?.conjuncts ?? []
+    let early = conditions.filter { isOfEntry($0, scan, path) }
+    let late = TypedExpression.conjunction(conditions.filter { !isOfEntry($0, scan, path) })
+    let filterPlaces = places(late.map { slots($0) } ?? [], scan)
     let others = places(needed, scan).filter { !filterPlaces.contains($0) }
-    return ScanPlan(scan: scan, path: path, filter: filter, filterPlaces: filterPlaces, otherPlaces: others)
+    return ScanPlan(
+      scan: scan, path: path, entryFilter: TypedExpression.conjunction(early), filter: late, filterPlaces: filterPlaces,
+      otherPlaces: others)
+  }
+
+  /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
+  /// and nothing before policies.
+  private func isOfEntry(_ condition: TypedExpression, _ scan: TableScan, _ path: AccessPath) -> Bool {
+    guard let index = path.index, !index.hasItems, !path.isIndexOnly, !path.isPoint, scan.guards.isEmpty else {
+      return false
+    }
+    let mayFail = condition.contains { part in
+      switch part.node {
+      case .column, .constant, .parameter, .and, .or, .not, .isNull, .inList, .rowCompare, .cast(_, .relabel): false
+      default: part.comparison == nil
+      }
+    }
+    return !mayFail
+      && isCovered(slots(condition).filter { scan.table.columns.indices.contains($0 - scan.base) }, index, scan)
   }
 
   private func places(_ slots: Set<FrameSlot>, _ scan: TableScan) -> [Int] {
@@ -140,12 +161,16 @@ extension Planner {
       path.isPoint
       ? 0
       : fraction(predicate + path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }, of: scan)
+    let early = rest.filter { condition in
+      isOfEntry(condition, scan, path) && !path.conditions.contains { $0.isSame(as: condition) }
+    }
+    let fetched = early.isEmpty ? 1 : min(1, self.fraction(early, of: scan) + Cost.indexRow / Cost.fetch)
     let hasBounds = path.hasBounds
     func cost(_ total: Double, _ fraction: Double) -> Double {
       var matched = total * fraction
       if path.isPoint { matched = 1 }
       var cost = hasBounds ? (path.isPoint ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
-      cost += matched * (index == nil ? 1 : path.isIndexOnly ? Cost.indexRow : Cost.fetch)
+      cost += matched * (index == nil ? 1 : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
       cost += matched * Cost.test * Double(rest.count)
       return cost
     }
@@ -217,7 +242,8 @@ extension Planner {
       return subject.withoutRelabel.columnSlot == scan.base + column - 1
         && KeyConditions.isCompatible(subject.withoutRelabel.type.id, with: key.type.id)
     }
-    return subject.type.id == key.type.id && expression(of: key, scan)?.isSame(as: subject) == true
+    guard subject.type.id == key.type.id, let computed = expression(of: key, scan) else { return false }
+    return computed.isSame(as: subject) || plain(computed).isSame(as: subject)
   }
 
   /// What a key is made of, over the scan's slots.

@@ -30,10 +30,19 @@ final class Planner {
   private(set) var isStopped = false
   /// The subqueries that have become joins.
   var joinedSubqueries: Set<Int> = []
+  /// What the parameters are, where the plan is for one execution.
+  let values: ParameterValues?
+  var comparesParameters = false
+  /// How many derived tables are being planned for lookups, one within the other.
+  var lookupDepth = 0
   private var meter = StopMeter()
 
   /// - Parameter rowCount: the rows of a table of which nothing is known.
-  init(binder: Binder, statistics: StatisticsStore, rowCount: @escaping (TableDescriptor) -> Double) {
+  init(
+    binder: Binder, statistics: StatisticsStore, values: ParameterValues?,
+    rowCount: @escaping (TableDescriptor) -> Double
+  ) {
+    self.values = values
     self.binder = binder
     self.statistics = statistics
     self.rowCount = rowCount
@@ -112,11 +121,12 @@ final class Planner {
   private func finish(_ body: PlannedStatement.Body, _ columns: [OutputColumn]) -> PlannedStatement {
     // Planning a subquery plans those inside it: they are in the list already.
     let subqueries = binder.subqueries.enumerated().map { id, subquery -> PlannedSubquery in
-      let columns = subquery.query.columns.map(\.expression)
       let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
-      let node = plan(subquery.query.plan, needed: slots(columns), limit: limit)
+      let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
+      let node = plan(subquery.essence, needed: slots(columns), limit: limit)
       return PlannedSubquery(
         bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
+        isJoined: joinedSubqueries.contains(id),
         keys: joinedSubqueries.contains(id) ? nil : keys(of: subquery, otherwise: node))
     }
     let commons = binder.commonTables.enumerated().map { index, table -> PlannedCommonTable in
@@ -139,7 +149,8 @@ final class Planner {
     return PlannedStatement(
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
-      callsVolatileRoutines: binder.callsVolatileRoutines, catalogVersion: binder.catalog.version)
+      callsVolatileRoutines: binder.callsVolatileRoutines, catalogVersion: binder.catalog.version,
+      comparesParameters: comparesParameters)
   }
 
   private func planned(_ modification: BoundModification) -> PlannedModification {
@@ -259,7 +270,7 @@ final class Planner {
       return filtered(
         read(scan, needed: needed, filters: below, wanted: wanted, limit: above.isEmpty ? limit : nil), above)
     case .system(let relation, let slots, let alias):
-      return filtered(PlanNode(.system(relation, slots: slots, alias: alias), rows: 100, cost: 200), filters)
+      return system(relation, slots, alias: alias, needed: needed, filters: filters)
     case .values(let rows, let slots):
       let count = Double(rows.count)
       return filtered(PlanNode(.values(rows, slots: slots), rows: count, cost: count * 0.2), filters)
@@ -297,7 +308,7 @@ final class Planner {
           .lock(lock, child), rows: child.rows, startup: child.startup, cost: child.cost + child.rows * 2,
           order: child.order), filters)
     case .setOperation(let operation):
-      let plain = setOperation(operation, filters: filters)
+      let plain = setOperation(operation, needed: needed, filters: filters)
       return merged(operation, needed: needed, filters: filters, wanted: wanted, limit: limit, otherwise: plain)
         ?? plain
     case .common(let id, let slots, let name):
@@ -328,15 +339,11 @@ final class Planner {
 
   func filtered(_ node: PlanNode, _ filters: [TypedExpression]) -> PlanNode {
     guard let condition = TypedExpression.conjunction(ordered(filters)) else { return node }
-    if isNever(condition) { return PlanNode(.empty, rows: 0, cost: 0) }
+    if condition.conjuncts.contains(where: \.isNeverTrue) { return PlanNode(.empty, rows: 0, cost: 0) }
     let rows = node.rows * filters.reduce(1) { $0 * selectivity($1) }
     return PlanNode(
       .filter(node, condition), rows: rows, startup: node.startup, cost: node.cost + node.rows * Cost.test,
       order: node.order)
-  }
-
-  private func isNever(_ condition: TypedExpression) -> Bool {
-    condition.conjuncts.contains { $0.constantValue == .bool(false) || $0.constantValue == .null }
   }
 
   /// Cheap tests first; true ones not at all.
@@ -348,9 +355,12 @@ final class Planner {
   private func functionScan(_ function: FunctionScanNode) -> PlanNode {
     var rows = 1.0
     for item in function.items {
-      guard case .set(let set, let arguments) = item.call else { continue }
-      // generate_series over constants is counted; everything else is a guess.
-      if set.name == "generate_series", arguments.count >= 2, case .int(let from)? = arguments[0].constantValue,
+      guard case .set(let set, var arguments) = item.call else { continue }
+      // Series and arrays that are known are counted; everything else is a guess.
+      if set.name == "generate_series" || set.name == "unnest" { arguments = arguments.map { folded(withValues($0)) } }
+      if set.name == "unnest", let count = arguments.first.flatMap(elementCount) {
+        rows = max(rows, Double(count))
+      } else if set.name == "generate_series", arguments.count >= 2, case .int(let from)? = arguments[0].constantValue,
         case .int(let to)? = arguments[1].constantValue
       {
         var step = 1.0
@@ -361,6 +371,14 @@ final class Planner {
       }
     }
     return PlanNode(.function(function), rows: rows, cost: rows)
+  }
+
+  /// The length of an array, where that is known.
+  private func elementCount(_ array: TypedExpression) -> Int? {
+    var value = array.constantValue
+    if case .parameter(let number) = array.node { value = values?[number] }
+    guard array.type.isArray, case .bytes(let bytes)? = value else { return nil }
+    return Bytes.with(bytes) { try? ArrayView($0).count }
   }
 
   private func project(
@@ -528,7 +546,8 @@ final class Planner {
     case .isTruth(let part, .isTrue, let negated): return negated ? 1 - selectivity(part) : selectivity(part)
     case .quantified(let subject, let array, _, false):
       // An array that is not known yet is a short list.
-      let count = if case .array(let items) = array.node { Double(items.count) } else { 10.0 }
+      let count =
+        if case .array(let items) = array.node { Double(items.count) } else { Double(elementCount(array) ?? 10) }
       return min(1, count / max(distinctValues(subject) ?? 200, 1))
     case .quantified: return 0.05
     case .call(let function, _):

@@ -25,6 +25,8 @@ extension TypedExpression {
   /// Whether a subquery is in it.
   var hasSubplan: Bool { contains { if case .subplan = $0.node { true } else { false } } }
 
+  var isNeverTrue: Bool { constantValue == .bool(false) || constantValue == .null }
+
   var hasParameter: Bool { contains { if case .parameter = $0.node { true } else { false } } }
 
   static func conjunction(_ parts: [TypedExpression]) -> TypedExpression? {
@@ -72,6 +74,17 @@ extension Intrinsic.Comparison {
     case ">": self = .greater
     case ">=": self = .greaterOrEqual
     default: return nil
+    }
+  }
+
+  var negated: Self {
+    switch self {
+    case .equal: .notEqual
+    case .notEqual: .equal
+    case .less: .greaterOrEqual
+    case .lessOrEqual: .greater
+    case .greater: .lessOrEqual
+    case .greaterOrEqual: .less
     }
   }
 

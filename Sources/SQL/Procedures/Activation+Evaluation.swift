@@ -256,7 +256,7 @@ extension Activation {
   func run(
     _ prepared: PreparedStatement, _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> (tag: String, runner: StatementRunner) {
-    let runner = try session.innerRunner(prepared, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
     return (unsafe try runner.run(session, [], lending: values, row), runner)
   }
 
@@ -264,7 +264,7 @@ extension Activation {
   func firstRow(
     _ prepared: PreparedStatement, limit: Int, _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> [ColumnDescription] {
-    let runner = try session.innerRunner(prepared, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
     guard runner.canBeSuspended else {
       _ = unsafe try runner.run(session, [], lending: values, row)
       return runner.columns

@@ -47,7 +47,8 @@ extension Activation {
   private func runForEffect(
     _ prepared: PreparedStatement, _ statement: Syntax.Statement, isDynamic: Bool, _ arguments: [Datum]?
   ) throws(SQLError) {
-    let runner = try session.innerRunner(prepared, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(
+      prepared, for: arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     // What EXECUTE gives is thrown away; a plain SELECT is probably a mistake.
     if runner.returnsRows, !isDynamic {
       throw SQLError(
@@ -70,7 +71,8 @@ extension Activation {
   ) throws(SQLError) {
     var isQuery = false
     if case .query = statement { isQuery = true }
-    let runner = try session.innerRunner(prepared, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(
+      prepared, for: arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     guard runner.returnsRows else {
       throw SQLError(.syntaxError, "INTO used with a command that cannot return data")
     }
@@ -231,7 +233,8 @@ extension Activation {
   /// The rows of a query, computed as they are asked for where that is possible.
   func rows(_ source: Step.SourcePiece) throws(SQLError) -> (CursorRows, [ColumnDescription]) {
     let (statement, arguments) = try prepared(source)
-    let runner = try session.innerRunner(statement, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(
+      statement, for: arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     guard runner.returnsRows else {
       throw SQLError(SQLState(rawValue: "42P11"), "cannot open a command that returns no rows as cursor")
     }
@@ -259,7 +262,8 @@ extension Activation {
     var (statement, given) = try prepared(source)
     var target: SQL.Cursor.Target?
     if let found = try session.updatable(statement, isNamed: program.namesCurrentRow) { (statement, target) = found }
-    let runner = try session.innerRunner(statement, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(
+      statement, for: given.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     guard runner.returnsRows else {
       throw SQLError(SQLState(rawValue: "42P11"), "cannot open a command that returns no rows as cursor")
     }

@@ -380,7 +380,8 @@ extension Activation {
     var types: [SQLType]?
     var names: [String] = []
     var count: Int64 = 0
-    let runner = try session.innerRunner(prepared.statement, isVolatile: program.isVolatile)
+    let runner = try session.innerRunner(
+      prepared.statement, for: prepared.arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     try checkColumns(runner.columns)
     _ = unsafe try runner.run(session, prepared.arguments ?? [], lending: prepared.arguments == nil ? values : nil) {
       (row) throws(SQLError) in

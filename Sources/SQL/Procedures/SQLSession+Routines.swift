@@ -135,7 +135,9 @@ extension SQLSession {
   // MARK: Statements of functions
 
   /// The runner of a statement within a function.
-  func innerRunner(_ prepared: PreparedStatement, isVolatile: Bool) throws(SQLError) -> StatementRunner {
+  func innerRunner(
+    _ prepared: PreparedStatement, for values: ParameterValues, isVolatile: Bool
+  ) throws(SQLError) -> StatementRunner {
     switch prepared.statement {
     case .query?, .insert?, .update?, .delete?, .merge?: break
     default:
@@ -149,7 +151,7 @@ extension SQLSession {
     hasRun = true
     // A new snapshot forgets a cancellation that was meant for a wait before it.
     try checkInterrupt()
-    return try runner(prepared)
+    return try runner(prepared, for: values)
   }
 
   private func checkInner(_ statement: Syntax.Statement, isVolatile: Bool) throws(SQLError) {

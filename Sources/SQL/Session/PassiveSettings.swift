@@ -104,6 +104,7 @@ enum PassiveSettings {
         make(
           "max_parallel_workers_per_gather", count, "2",
           "Sets the maximum number of parallel processes per executor node."),
+        // But for this one: SQLSession+Values.swift.
         make(
           "plan_cache_mode", .choice(["auto", "force_generic_plan", "force_custom_plan"]), "auto",
           "Controls the planner's selection of custom or generic plan."),

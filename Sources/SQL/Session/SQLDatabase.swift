@@ -34,6 +34,7 @@ package final class SQLDatabase: Sendable {
   /// The storages of temporary tables and indexes whose sessions are there.
   let temporaryStorages = Mutex<Set<ObjectID>>([])
   let catalogs = CatalogCache()
+  let systemRows = SystemRowsCache()
   let slowStatements = SlowStatements()
   /// Who listens on this node.
   package let notifications: NotificationHub

@@ -174,7 +174,7 @@ extension SQLSession {
     case .query, .insert, .update, .delete, .merge:
       hasRun = true
       return try repeating(&hasShown) { (hasShown) throws(SQLError) in
-        let runner = try self.runner(prepared, measurement)
+        let runner = try self.runner(prepared, for: .given(parameters), measurement)
         // The first rows wait here as long as the statement might have to be run again.
         let reserve = runner.mayMeetConflicts && self.isRepeatable ? RowReserve(runner.columns) : nil
         let tag = unsafe try runner.run(self, parameters) { (row) throws(SQLError) in

@@ -77,9 +77,16 @@ extension SQLSession {
         .featureNotSupported, "EXPLAIN of this statement is not supported", position: place(explain.position))
     }
     let start = monotonicNanoseconds()
-    let binder = try makeBinder(parameterTypes: types)
-    binder.variables = prepared.variables
-    let plan = try SQLSession.plan(statement, binder, makePlanner(binder))
+    func make(for values: ParameterValues?) throws(SQLError) -> (Binder, PlannedStatement) {
+      let binder = try makeBinder(parameterTypes: types)
+      binder.variables = prepared.variables
+      return (binder, try SQLSession.plan(statement, binder, makePlanner(binder, values: values)))
+    }
+    var (binder, plan) = try make(for: nil)
+    if var replanning = Replanning(plan), mayPlanForValues, !values.isEmpty {
+      let other = try make(for: .given(values))
+      if replanning.takes(other.1) { (binder, plan) = other }
+    }
     let planned = monotonicNanoseconds()
     var printer = PlanPrinter(plan, binder, costs: costs, verbose: verbose)
     if analyze {

@@ -339,7 +339,7 @@ extension SQLSession {
     guard block != .failed, settings.frequent.idempotencyKey == nil else { return false }
     if block == .none { block = .implicit }
     if transaction == nil { try begin(.init()) } else { try freshSnapshot() }
-    let runner = try runner(portal.statement)
+    let runner = try runner(portal.statement, for: .given(portal.parameters))
     guard runner.canBeSuspended else { return false }
     hasRun = true
     portal.rows = CursorRows(try RowStream(runner, self, portal.parameters), keepingIn: nil)

@@ -35,6 +35,14 @@ extension SQLSession: StatementServices {
       subscriptions: database.subscriptionProvider)
   }
 
+  func rows(of scan: SystemScan) throws(SQLError) -> SystemRows {
+    func make() throws(SQLError) -> [[Datum]] { try scan.relation.rows(relationContext()) }
+    guard scan.relation.tellsDefinitions(scan.places) else { return SystemRows(try make()) }
+    return try database.systemRows.rows(
+      of: scan.relation, try catalog(), user: user, searchPath: searchPath, make: make)
+  }
+
+  /// For the rows of a system relation: with the lists of what the session has.
   func relationContext() -> SystemContext {
     var context = systemContext()
     context.settings = Settings.definitions.map { ($0.name, setting($0.name) ?? "", $0.description) }

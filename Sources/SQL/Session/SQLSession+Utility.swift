@@ -331,8 +331,9 @@ extension SQLSession {
     let statement = try statement(for: execute)
     var hasShown = false
     return try repeating(&hasShown) { (hasShown) throws(SQLError) in
-      let runner = try self.runner(statement)
+      var runner = try self.runner(statement)
       let parameters = try self.constants(execute.arguments, statement.parameterTypes)
+      runner = try self.runner(statement, inPlaceOf: runner, .given(parameters), nil)
       if runner.returnsRows { try sink.columns(runner.columns) }
       return unsafe try runner.run(self, parameters) { (row) throws(SQLError) in
         hasShown = true
@@ -424,7 +425,8 @@ extension SQLSession {
     if portal.rows == nil {
       guard !portal.isComplete else { return nil }
       portal.depth = savepoints.count
-      portal.rows = try rows(of: try runner(portal.statement), portal.parameters, keeps: true)
+      portal.rows = try rows(
+        of: try runner(portal.statement, for: .given(portal.parameters)), portal.parameters, keeps: true)
       portal.tag = "SELECT 0"
     }
     guard let rows = portal.rows else { return nil }

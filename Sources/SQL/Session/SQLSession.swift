@@ -442,8 +442,10 @@ package final class SQLSession {
 
   var appliesPolicies: Bool { settings.value("row_security") != "off" }
 
-  func makePlanner(_ binder: Binder) -> Planner {
-    Planner(binder: binder, statistics: database.statistics) { [unowned self] table in self.glance(at: table) }
+  func makePlanner(_ binder: Binder, values: ParameterValues? = nil) -> Planner {
+    Planner(binder: binder, statistics: database.statistics, values: values) { [unowned self] table in
+      self.glance(at: table)
+    }
   }
 
   // MARK: Statements at work

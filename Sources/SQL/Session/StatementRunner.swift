@@ -25,6 +25,8 @@ final class StatementRunner {
   var mayMeetConflicts: Bool { state.takesLocks }
   /// Whether a run is under way: a cached runner that is busy is not used again.
   private(set) var isBusy = false
+  /// Nil where its plan is good for all values of its parameters.
+  @safe @exclusivity(unchecked) var replanning: Replanning?
   /// Who has it open, from `open` to `close`.
   private weak var reader: SQLSession?
 
@@ -35,6 +37,7 @@ final class StatementRunner {
     try session.checkPopulated(plan.relations)
     self.plan = plan
     self.changedTables = changedTables
+    replanning = Replanning(plan)
     returnsRows = plan.returnsRows
     state = try ExecutionState(plan, services: session, measuring: measuring)
     unsafe state.transaction = session.transaction

@@ -23,7 +23,9 @@ import Testing
       default: return !isStored && random.below(16) == 0 ? one(["70000", "-70000"]) : "\(random.below(6))"
       }
     }
-    mutating func values(_ columns: [String]) -> String { "(" + columns.map { value($0) }.joined(separator: ", ") + ")" }
+    mutating func values(_ columns: [String]) -> String {
+      "(" + columns.map { value($0) }.joined(separator: ", ") + ")"
+    }
 
     mutating func index() -> String {
       let (columns, usual) = (some(1 + random.below(3)), one(["", " DESC"]))
@@ -44,7 +46,8 @@ import Testing
       case 5: return "\(values(columns)) \(sign) \(row)"
       case 6: return "\(row) IN (\((0...random.below(12)).map { _ in values(columns) }.joined(separator: ", ")))"
       case 7: return "\(column) IN \(values([column, column, column]))"
-      case 8: return "(" + (0...random.below(11)).map { _ in "\(column) = \(value(column))" }.joined(separator: " OR ") + ")"
+      case 8:
+        return "(" + (0...random.below(11)).map { _ in "\(column) = \(value(column))" }.joined(separator: " OR ") + ")"
       default:
         let (first, end) = (columns[0], value(columns[0]))
         return "(\(first) \(sign) \(end) OR \(first) = \(end) AND \(columns[1]) \(sign) \(value(columns[1])))"
@@ -59,14 +62,17 @@ import Testing
       var columns = some(random.below(4))
       if !columns.contains("id") { columns.insert("id", at: one([0, columns.count, columns.count])) }
       let usual = one(["", " DESC"])
-      return columns.map { $0 + one([usual, usual, usual, usual, usual, "", " DESC NULLS LAST"]) }.joined(separator: ", ")
+      return columns.map { $0 + one([usual, usual, usual, usual, usual, "", " DESC NULLS LAST"]) }.joined(
+        separator: ", ")
     }
     mutating func limit() -> String { one(["", "LIMIT 1", "LIMIT 5", "LIMIT 9 OFFSET 3", "LIMIT 5 OFFSET 101"]) }
 
     mutating func range() -> String {
       if random.below(20) == 0 { return one(["'empty'", "NULL"]) + "::int8range" }
       let lower = random.below(10) == 0 ? one([Int.min + 1, 1 << 62]) : random.below(600) - 300
-      let ends = [lower, lower + random.below(1 << (2 * random.below(6)))].map { random.below(14) == 0 ? "NULL" : "\($0)" }
+      let ends = [lower, lower + random.below(1 << (2 * random.below(6)))].map {
+        random.below(14) == 0 ? "NULL" : "\($0)"
+      }
       return "int8range(\(ends[0]), \(ends[1]), '\(one(["[)", "[]", "(]"]))')"
     }
   }
@@ -88,7 +94,8 @@ import Testing
     let columns = "id int NOT NULL, a smallint, b bigint, n int NOT NULL, s varchar(5), f bool"
     let key = maker.one([", PRIMARY KEY (id)", ", PRIMARY KEY (n, id)", ", PRIMARY KEY (id, n)", ""])
     must(session, "CREATE TABLE t (\(columns)\(key)) \(isPartitioned ? "PARTITION BY RANGE (id)" : "")")
-    for (place, ends) in ["(minvalue) TO (50)", "(50) TO (100)", "(100) TO (maxvalue)"].enumerated() where isPartitioned {
+    for (place, ends) in ["(minvalue) TO (50)", "(50) TO (100)", "(100) TO (maxvalue)"].enumerated() where isPartitioned
+    {
       must(session, "CREATE TABLE t\(place) PARTITION OF t FOR VALUES FROM \(ends)")
     }
     let rows = (0..<150).shuffled(using: &maker.random).prefix(130).map { id in
@@ -128,15 +135,21 @@ import Testing
     let session = try tables(&maker, isPartitioned: false)
     for _ in 0..<15 {
       let column = maker.one(Maker.columns)
-      let partners = "FROM t y WHERE y.\(column) = x.\(column) \(maker.one(["", "AND y.a = x.b"])) AND \(maker.conditions())"
+      let partners =
+        "FROM t y WHERE y.\(column) = x.\(column) \(maker.one(["", "AND y.a = x.b"])) AND \(maker.conditions())"
       let array = "ARRAY(SELECT \(column) FROM bare WHERE id < \(maker.random.below(9)))"
       let test = "(\(column) \(maker.one(["= ANY", "<> ALL"])) (\(array))) IS \(maker.one(["TRUE", "FALSE", "NULL"]))"
       let window = "WINDOW w AS (\(maker.one(["", "PARTITION BY \(column)"])) ORDER BY \(maker.order()))"
       let peers = "WINDOW w AS (\(maker.one(["", "PARTITION BY a"])) ORDER BY \(column))"
       let (first, chosen) = (maker.one(["r <= 3", "r < 4", "r = 2", "5 > r", "r < 0"]), maker.conditions())
       for (short, long) in [
-        ("SELECT id, EXISTS (SELECT \(partners)) AS e FROM t x", "SELECT id, (SELECT count(*) > 0 \(partners)) AS e FROM t x"),
-        ("SELECT id FROM t WHERE \(test)", "SELECT id FROM (SELECT id, \(test) AS is_so FROM t OFFSET 0) x WHERE is_so"),
+        (
+          "SELECT id, EXISTS (SELECT \(partners)) AS e FROM t x",
+          "SELECT id, (SELECT count(*) > 0 \(partners)) AS e FROM t x"
+        ),
+        (
+          "SELECT id FROM t WHERE \(test)", "SELECT id FROM (SELECT id, \(test) AS is_so FROM t OFFSET 0) x WHERE is_so"
+        ),
         (
           "SELECT id, r FROM (SELECT id, row_number() OVER w AS r FROM t \(window)) x WHERE \(first)",
           "SELECT id, r FROM (SELECT id, count(*) OVER w AS r FROM t \(window)) x WHERE \(first)"
@@ -145,7 +158,10 @@ import Testing
           "SELECT id, rank() OVER w, dense_rank() OVER w, true AS c FROM t \(peers)",
           "SELECT id, rank() OVER w, dense_rank() OVER w, count(*) OVER w > 0 AS c FROM t \(peers)"
         ),
-        ("SELECT id FROM t WHERE ctid = ANY (ARRAY(SELECT ctid FROM t WHERE \(chosen)))", "SELECT id FROM t WHERE \(chosen)"),
+        (
+          "SELECT id FROM t WHERE ctid = ANY (ARRAY(SELECT ctid FROM t WHERE \(chosen)))",
+          "SELECT id FROM t WHERE \(chosen)"
+        ),
       ] {
         let expected = session.lines(long + " ORDER BY id")
         #expect(!expected.contains { $0.hasPrefix("ERROR") }, "seed \(seed): \(long): \(expected)")
@@ -160,7 +176,9 @@ import Testing
     let session = try TestSQL().session()
     let excludes = seed > 2
     must(session, "CREATE EXTENSION btree_gist; CREATE TABLE t (id int, room int, d int8range)")
-    must(session, excludes ? "ALTER TABLE t ADD EXCLUDE USING gist (room WITH =, d WITH &&)" : "CREATE INDEX ON t USING gist (d)")
+    must(
+      session,
+      excludes ? "ALTER TABLE t ADD EXCLUDE USING gist (room WITH =, d WITH &&)" : "CREATE INDEX ON t USING gist (d)")
     let rows = (0..<200).map { "(\($0), \($0 % 5), \(maker.range()))" }.joined(separator: ", ")
     must(session, "INSERT INTO t VALUES \(rows) ON CONFLICT DO NOTHING; CREATE TABLE bare AS SELECT * FROM t")
     if seed % 2 == 0 { must(session, "SET default_transaction_isolation = serializable") }
@@ -171,7 +189,8 @@ import Testing
         "d && \(maker.range())", "\(maker.range()) && d", "d @> \(maker.range())", "d <@ \(maker.range())",
         "d @> \(maker.random.below(600) - 300)::int8", "d = (SELECT d FROM bare WHERE id = \(maker.random.below(200)))",
       ])
-      compare(session, "SELECT id FROM $ x WHERE room = \(maker.random.below(5)) AND \(condition) ORDER BY id", seed: seed)
+      compare(
+        session, "SELECT id FROM $ x WHERE room = \(maker.random.below(5)) AND \(condition) ORDER BY id", seed: seed)
     }
   }
 }

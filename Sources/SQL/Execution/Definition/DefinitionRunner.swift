@@ -226,6 +226,8 @@ final class DefinitionRunner {
       try session.freshSnapshot()
       return
     }
+    // Nobody else has rows in a table that this transaction has made.
+    if transaction.ownSpaces.contains(table.storage.rawValue) { return }
     // A fixed snapshot must be the newest, or rows that committed since would be missed.
     let database = session.database
     let probe = try sqlErrors { () throws(TransactionError) in

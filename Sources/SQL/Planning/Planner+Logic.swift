@@ -1,0 +1,87 @@
+internal import Values
+
+// Conditions as programs write them, in the form that indexes are found for. Each rewriting keeps true, false and null.
+
+extension Planner {
+  /// One node, whose operands are simple already.
+  func simplified(_ expression: TypedExpression) -> TypedExpression {
+    switch expression.node {
+    case .not(let inner): return negated(inner) ?? expression
+    case .rowCompare(.equal, let left, let right): return byColumns(left, right, at: expression.position) ?? expression
+    case .cases(nil, let branches, let otherwise):
+      let open = branches.drop { $0.condition.isNeverTrue }
+      guard let first = open.first else { return otherwise ?? .constant(.null, expression.type) }
+      return first.condition.constantValue == .bool(true) ? first.result : expression
+    case .coalesce(let parts):
+      let open = parts.drop { $0.constantValue == .null }
+      guard let first = open.first, open.count == 1 || first.constantValue != nil else { return expression }
+      return first
+    case .call(let function, let operands):
+      if function.isStrict, function.volatility != .volatile, operands.contains(where: { $0.constantValue == .null }),
+        !expression.callsVolatile
+      {
+        return .constant(.null, expression.type, at: expression.position)
+      }
+      guard let (comparison, left, right) = expression.comparison, comparison == .equal || comparison == .notEqual
+      else { return expression }
+      for (subject, other) in [(left, right), (right, left)] {
+        guard case .bool(let value)? = other.constantValue else { continue }
+        return value == (comparison == .equal) ? subject : opposite(subject)
+      }
+      return expression
+    default: return expression
+    }
+  }
+
+  /// The same where only true counts, and null is as false.
+  func asCondition(_ expression: TypedExpression) -> [TypedExpression] {
+    switch expression.node {
+    case .and(let parts): return parts.flatMap(asCondition)
+    case .isTruth(let inner, .isTrue, false): return asCondition(inner)
+    case .isTruth(let inner, .isFalse, false): return asCondition(opposite(inner))
+    case .or(let arms):
+      let open = arms.map(asCondition).filter { !$0.contains(where: \.isNeverTrue) }
+      guard open.count > 1 else { return open.first ?? [.bool(false)] }
+      return [TypedExpression(.or(open.compactMap(TypedExpression.conjunction)), .bool, at: expression.position)]
+    default: return [expression]
+    }
+  }
+
+  private func opposite(_ expression: TypedExpression) -> TypedExpression {
+    negated(expression) ?? TypedExpression(.not(expression), .bool, at: expression.position)
+  }
+
+  /// NOT of the expression without that word in front; nil if there is no such form.
+  private func negated(_ expression: TypedExpression) -> TypedExpression? {
+    var copy = expression
+    switch expression.node {
+    case .not(let inner): return inner
+    case .and(let parts): copy.node = .or(parts.map(opposite))
+    case .or(let parts): copy.node = .and(parts.map(opposite))
+    // A row may be neither null nor not null.
+    case .isNull(let subject, let negated) where subject.type.id != .record && !subject.type.id.isComposite:
+      copy.node = .isNull(subject, negated: !negated)
+    case .isTruth(let subject, let test, let negated): copy.node = .isTruth(subject, test, negated: !negated)
+    case .inList(let subject, let list, let function, let negated):
+      copy.node = .inList(subject, list, comparison: function, negated: !negated)
+    default:
+      guard let (comparison, left, right) = expression.comparison else { return nil }
+      return compared(left, comparison.negated, right, at: expression.position)
+    }
+    return copy
+  }
+
+  /// `(a, b) = (x, y)` as `a = x AND b = y`, which hash tables can use, too.
+  private func byColumns(_ left: [TypedExpression], _ right: [TypedExpression], at position: Int?) -> TypedExpression? {
+    let parts = zip(left, right).compactMap { compared($0, .equal, $1, at: position) }
+    return parts.count == left.count ? TypedExpression.conjunction(parts) : nil
+  }
+
+  /// Nil where the sign finds something else than the order of the type.
+  private func compared(
+    _ left: TypedExpression, _ comparison: Intrinsic.Comparison, _ right: TypedExpression, at position: Int?
+  ) -> TypedExpression? {
+    let call = try? binder.resolver.operatorCall(comparison.symbol, left, right, at: position)
+    return call?.comparison?.0 == comparison ? call : nil
+  }
+}

@@ -1,0 +1,93 @@
+internal import Syntax
+internal import Values
+
+// The inner side of a join that is read anew for each row of the other.
+
+extension Planner {
+  /// The right side as a scan whose bounds come from the left row; nil if no index helps.
+  func lookup(
+    _ right: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression]
+  ) -> PlanNode? {
+    switch right {
+    case .scan(var scan):
+      if let key = scan.keySlot ?? scan.possibleKeySlot {
+        // The key is known when the row has passed the scan's own filter.
+        guard !slots(filters).contains(key) else {
+          return byIdentities(scan, key: key, needed: needed, filters: filters).flatMap { isLookup($0) ? $0 : nil }
+        }
+        if needed.contains(key) { scan.keySlot = key }
+      }
+      let node = read(scan, needed: needed, filters: filters, wanted: [], limit: nil)
+      return isLookup(node) ? node : nil
+    case .system:
+      let node = plan(right, needed: needed, filters: filters)
+      return isLookup(node) ? node : nil
+    case .filter(let input, let condition):
+      return lookup(input, needed: needed, filters: filters + parts(of: condition))
+    case .project(let input, let items):
+      let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
+      guard filters.allSatisfy({ canReplace(own.keys, in: $0) }) else { return nil }
+      let substituted = filters.map { substitute($0, own) }
+      guard !items.contains(where: { $0.expression.callsVolatile }),
+        let inner = lookup(
+          input, needed: needed.union(slots(items.map(\.expression))), filters: substituted)
+      else { return nil }
+      return PlanNode(
+        .project(inner, items), rows: inner.rows, startup: inner.startup, cost: inner.cost + inner.rows * Cost.test)
+    case .setOperation(let operation) where operation.kind == .union && operation.all:
+      return lookup(operation, filters: filters)
+    default: return nil
+    }
+  }
+
+  /// In each part of a UNION ALL.
+  private func lookup(_ operation: SetOperationNode, filters: [TypedExpression]) -> PlanNode? {
+    guard filters.allSatisfy({ canReplace(operation.slots, in: $0) }) else { return nil }
+    var found: [(plan: PlanNode, columns: [TypedExpression])] = []
+    for part in parts(of: operation) {
+      let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
+      let own = filters.map { substitute($0, map) }
+      guard !part.columns.contains(where: \.callsVolatile),
+        let node = lookup(part.plan, needed: slots(part.columns), filters: own)
+      else { return nil }
+      found.append((node, part.columns))
+    }
+    return PlanNode(
+      .append(found, slots: operation.slots), rows: found.reduce(0) { $0 + $1.plan.rows },
+      cost: found.reduce(0) { $0 + $1.plan.cost })
+  }
+
+  /// Whether a scan reads other rows for each row of the left side.
+  private func isLookup(_ node: PlanNode) -> Bool {
+    switch node.kind {
+    case .scan(let plan):
+      guard node.hasBounds else { return false }
+      // Bounds that do not depend on the left row would make it read the same rows again and again.
+      let own = Set(
+        plan.scan.table.columns.indices.map { plan.scan.base + $0 } + (plan.scan.keySlot.map { [$0] } ?? []))
+      return plan.path.conditions.contains { !slots($0).isSubset(of: own) }
+    case .system(let scan): return scan.keys.contains { !slots($0.value).isEmpty }
+    case .members(let members): return members.parts.allSatisfy { isLookup($0.plan) }
+    case .project(let input, _), .filter(let input, _): return isLookup(input)
+    case .append(let parts, _): return parts.allSatisfy { isLookup($0.plan) }
+    default: return false
+    }
+  }
+
+  /// The same of joins, groups and whatever else a view or subquery is made of: the conditions go down into it as far as they
+  /// can. Nil where that spares little.
+  ///
+  /// - Parameter whole: what reading all of it costs.
+  func lookup(derived right: LogicalPlan, whole: Double, needed: Set<FrameSlot>, filters: [TypedExpression])
+    -> PlanNode?
+  {
+    // It is planned again for each way to reach it, and so is what lies within.
+    guard whole > 10 * Cost.leastRows, lookupDepth < 2, right.scannedTable == nil, right.isRepeatable else {
+      return nil
+    }
+    lookupDepth += 1
+    defer { lookupDepth -= 1 }
+    let node = plan(right, needed: needed, filters: filters)
+    return node.cost < whole / 4 ? node : nil
+  }
+}

@@ -1,0 +1,124 @@
+internal import Values
+
+// Filters, and the subqueries in them that only ask whether there is a row.
+
+extension Planner {
+  /// WHERE: subqueries that only ask for existence become joins, what reads no row is asked once, everything else goes down.
+  func filter(
+    _ input: LogicalPlan, _ condition: TypedExpression, needed: Set<FrameSlot>, filters: [TypedExpression],
+    wanted: [SortKey], limit: Double?
+  ) -> PlanNode {
+    let (tree, plain) = withoutExistence(input, condition)
+    let own = input.slots
+    func isOnce(_ part: TypedExpression) -> Bool {
+      !own.isEmpty && part.constantValue == nil && !part.callsVolatile && slots(part).isDisjoint(with: own)
+    }
+    let rows = plan(tree, needed: needed, filters: plain.filter { !isOnce($0) } + filters, wanted: wanted, limit: limit)
+    guard let once = TypedExpression.conjunction(ordered(plain.filter(isOnce))) else { return rows }
+    return PlanNode(.gate(rows, once), rows: rows.rows, startup: rows.startup, cost: rows.cost, order: rows.order)
+  }
+
+  func withoutExistence(
+    _ input: LogicalPlan, _ condition: TypedExpression
+  ) -> (tree: LogicalPlan, plain: [TypedExpression]) {
+    var plain: [TypedExpression] = []
+    var tree = input
+    for part in parts(of: condition) {
+      if let joined = existenceJoin(part, tree) { tree = joined } else { plain.append(part) }
+    }
+    return (tree, plain)
+  }
+
+  /// `EXISTS (…)`, `NOT EXISTS (…)`, `x IN (…)` as a semi or anti join over `input`; nil if it cannot be one.
+  private func existenceJoin(_ condition: TypedExpression, _ input: LogicalPlan) -> LogicalPlan? {
+    var isAnti = false
+    var test = condition
+    if case .not(let inner) = condition.node {
+      isAnti = true
+      test = inner
+    }
+    guard case .subplan(let id, let arguments) = test.node else { return nil }
+    let subquery = binder.subqueries[id]
+    let inputSlots = input.slots
+    var conditions: [TypedExpression] = []
+    switch subquery.kind {
+    case .exists: break
+    case .quantified(let comparisons, false, false) where !isAnti:
+      for (index, function) in comparisons.enumerated() {
+        let column = subquery.query.columns[index].expression
+        guard function.comparison(arguments[index].type.id, column.type.id) == .equal else { return nil }
+        conditions.append(TypedExpression(.call(function, [arguments[index], column]), .bool, at: condition.position))
+      }
+    default: return nil
+    }
+    guard !subquery.query.columns.contains(where: { $0.expression.callsVolatile }),
+      let (plan, pulled) = pullUp(subquery.essence)
+    else { return nil }
+    conditions += pulled
+    let free = binder.freeSlots(of: BoundQuery(plan: plan, columns: []))
+    guard free.isEmpty, !plan.slots.isEmpty else { return nil }
+    // The conditions must connect the two sides, or it is an existence test that is computed once.
+    guard conditions.contains(where: { !slots($0).isDisjoint(with: inputSlots) }) else { return nil }
+    joinedSubqueries.insert(id)
+    return .join(isAnti ? .anti : .semi, input, plan, condition: TypedExpression.conjunction(conditions))
+  }
+
+  /// An EXISTS that is no join, under OR or in a select list, as the keys for which it is true; nil if it has none.
+  ///
+  /// - Parameter single: the plan that answers for one row.
+  func keys(of subquery: BoundSubquery, otherwise single: PlanNode) -> PlannedSubquery.Keys? {
+    guard case .exists = subquery.kind, !subquery.outer.isEmpty, case let rows = subquery.essence,
+      rows.isTablesAlone, rows.isRepeatable, let (inner, pulled) = pullUp(rows),
+      binder.freeSlots(of: BoundQuery(plan: inner, columns: [])).isEmpty
+    else { return nil }
+    let keys = pulled.compactMap { hashKey($0, Set(subquery.outer), inner.slots) }
+    guard keys.count == pulled.count, !keys.isEmpty else { return nil }
+    let whole = plan(inner, needed: slots(keys.map(\.build)))
+    let cost = whole.cost + whole.rows * Cost.hashBuild
+    let each = max(single.startup + (single.cost - single.startup) / max(single.rows, 1), Cost.point)
+    // A few rows are never worth more than their own keys: a serializable transaction meets all who write what it has read.
+    return PlannedSubquery.Keys(
+      plan: whole, keys: keys, questions: Int(min(max(cost / each / 4, single.hasBounds ? 100 : 2), 1e15)))
+  }
+
+  /// The plan without its correlated predicates, and those; nil where they cannot be taken out.
+  private func pullUp(_ plan: LogicalPlan) -> (LogicalPlan, [TypedExpression])? {
+    func isFree(_ plan: LogicalPlan) -> Bool { binder.freeSlots(of: BoundQuery(plan: plan, columns: [])).isEmpty }
+    switch plan {
+    case .filter(let input, let condition):
+      guard let (inner, pulled) = pullUp(input) else { return nil }
+      let own = inner.slots
+      let (kept, correlated) = split(parts(of: condition)) { $0.isSubset(of: own) }
+      if correlated.contains(where: \.hasSubplan) {
+        return nil
+      }
+      let rest = TypedExpression.conjunction(kept).map { LogicalPlan.filter(inner, $0) } ?? inner
+      return (rest, pulled + correlated)
+    case .project(let input, let items):
+      guard let (inner, pulled) = pullUp(input), slots(items.map(\.expression)).isSubset(of: inner.slots) else {
+        return nil
+      }
+      return (.project(inner, items), pulled)
+    default: return isFree(plan) ? (plan, []) : nil
+    }
+  }
+}
+
+extension BoundSubquery {
+  /// The plan; of an EXISTS without the ORDER BY, DISTINCT and LIMIT that leave a row where there is one.
+  var essence: LogicalPlan {
+    guard case .exists = kind else { return query.plan }
+    func stripped(_ plan: LogicalPlan) -> LogicalPlan {
+      switch plan {
+      case .sort(let input, _), .distinct(let input, _): return stripped(input)
+      case .limit(let input, let count, nil, _):
+        guard case .int(1...)? = count?.constantValue else { return plan }
+        return stripped(input)
+      case .project(let input, let items) where !items.contains(where: \.expression.callsVolatile):
+        return stripped(input)
+      default: return plan
+      }
+    }
+    return stripped(query.plan)
+  }
+}

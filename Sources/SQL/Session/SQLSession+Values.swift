@@ -1,0 +1,133 @@
+internal import Syntax
+internal import Values
+
+// Plans for the values of one execution.
+//
+// A kept plan serves all values of its parameters. That is no loss where it finds few rows by keys. But `$1 IS NULL OR id = $1`,
+// `name LIKE $1`, `state = $1` with a partial index or a rare state, and `OFFSET $1` have good plans only for known values. So
+// where the kept plan may read much, the statement is planned again with its values. If that gives the same plan time after time,
+// it is tried ever more rarely, unless planning is next to nothing beside running.
+
+/// The values of a statement's parameters.
+enum ParameterValues {
+  case given([Datum])
+  /// The variables of a function.
+  case lent(ValueBuffer)
+
+  /// `$number`, counted from 1.
+  subscript(number: Int) -> Datum? {
+    switch self {
+    case .given(let values): number <= values.count ? values[number - 1] : nil
+    case .lent(let values): number <= values.count ? Datum(values[number - 1]) : nil
+    }
+  }
+}
+
+/// When a kept plan is set aside for one that knows the values.
+struct Replanning {
+  private let shape: Int
+  private let isAlways: Bool
+  private var pause = 0
+  private var waited = 0
+
+  /// Planning takes about as long as reading so many rows, for each table.
+  private static let planningCost = 1000.0
+
+  /// Nil where the plan is good for all values.
+  init?(_ plan: PlannedStatement) {
+    guard plan.comparesParameters else { return nil }
+    var (cost, most, tables) = (0.0, 0.0, 0.0)
+    for root in plan.roots {
+      cost += root.cost
+      root.visit { node in
+        guard case .scan(let scan) = node.kind else { return }
+        tables += 1
+        // Under LIMIT a scan is cheap only if its filter lets enough rows through.
+        if scan.filter?.hasParameter == true { most = max(most, node.cost) }
+      }
+    }
+    let planning = max(tables, 1) * Self.planningCost
+    guard max(cost, most) > 3 * planning else { return nil }
+    shape = plan.shape
+    isAlways = cost > 50 * planning
+  }
+
+  /// Whether this execution is planned for its values.
+  mutating func isDue() -> Bool {
+    waited += 1
+    return isAlways || waited > pause
+  }
+
+  /// Whether a plan for values does anything in another way.
+  mutating func takes(_ plan: PlannedStatement) -> Bool {
+    let differs = plan.shape != shape
+    (pause, waited) = (differs ? 0 : min(2 * pause + 1, 32), 0)
+    return differs
+  }
+}
+
+extension SQLSession {
+  /// The runner for one execution.
+  @inline(__always)
+  func runner(
+    _ prepared: PreparedStatement, for values: @autoclosure () -> ParameterValues, _ measurement: Measurement? = nil
+  ) throws(SQLError) -> StatementRunner {
+    let kept = try runner(prepared, measurement)
+    return kept.replanning == nil ? kept : try runner(prepared, inPlaceOf: kept, values(), measurement)
+  }
+
+  func runner(
+    _ prepared: PreparedStatement, inPlaceOf kept: StatementRunner, _ values: ParameterValues,
+    _ measurement: Measurement?
+  ) throws(SQLError) -> StatementRunner {
+    guard kept.replanning?.isDue() == true, mayPlanForValues, let statement = prepared.statement else { return kept }
+    let binder = try binder(for: prepared)
+    let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values))
+    guard kept.replanning?.takes(plan) == true else { return kept }
+    let runner = try StatementRunner(plan, self, changing: kept.changedTables, measuring: kept.state.measuring)
+    measurement?.runner = runner
+    measurement?.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
+    return runner
+  }
+
+  var mayPlanForValues: Bool { settings.value("plan_cache_mode") != "force_generic_plan" }
+}
+
+extension PlannedStatement {
+  /// The trees that it runs.
+  fileprivate var roots: [PlanNode] {
+    var roots = subqueries.filter { !$0.isJoined }.map(\.plan)
+    switch body {
+    case .query(let node): roots.append(node)
+    case .modification(let modification): roots.append(modification.source)
+    }
+    for table in commonTables {
+      switch table.body {
+      case .query(let node, _): roots.append(node)
+      case .modification(let modification): roots.append(modification.source)
+      }
+    }
+    return roots
+  }
+
+  /// Tells plans apart that read by other indexes or bounds, or put rows together in another way.
+  fileprivate var shape: Int {
+    var hasher = Hasher()
+    for root in roots {
+      root.visit { node in
+        hasher.combine(node.kind.inputs.count)
+        switch node.kind {
+        case .scan(let plan):
+          let path = plan.path
+          hasher.combine([plan.scan.base, path.equal.count, path.items.count, plan.filter?.conjuncts.count ?? 0])
+          hasher.combine([path.lower == nil, path.upper == nil, path.reverse])
+          hasher.combine(path.index?.storage ?? plan.scan.table.storage)
+        case .hashJoin: hasher.combine(1)
+        case .sort, .topN: hasher.combine(2)
+        default: break
+        }
+      }
+    }
+    return hasher.finalize()
+  }
+}
