@@ -57,3 +57,45 @@ SELECT count(*) FROM purchase WHERE note ILIKE '%CUSTOMER%complaint%';
 
 -- 18 a list of values
 SELECT count(*), sum(price) FROM line WHERE article IN (5, 17, 99, 300, 444, 512, 777, 800, 901, 1003);
+
+-- 19 the next page, behind the last row of the one before
+SELECT * FROM purchase WHERE (buyer, id) > (2000, 7) ORDER BY buyer, id LIMIT 50;
+
+-- 20 a late page, by OFFSET
+SELECT * FROM purchase ORDER BY buyer, id LIMIT 50 OFFSET 50000;
+
+-- 21 a page with a count of what belongs to each row
+SELECT b.id, b.name, count(p.id) FROM buyer b LEFT JOIN purchase p ON p.buyer = b.id GROUP BY b.id ORDER BY b.id LIMIT 50;
+
+-- 22 a page in an order of two tables
+SELECT p.id, b.name FROM buyer b JOIN purchase p ON p.buyer = b.id ORDER BY b.id, p.day, p.id LIMIT 50;
+
+-- 23 the first rows of two tables together
+SELECT * FROM (SELECT id, name FROM buyer UNION ALL SELECT id, clerk FROM purchase) t ORDER BY id, name LIMIT 50;
+
+-- 24 a page by row numbers
+SELECT id FROM (SELECT id, row_number() OVER (ORDER BY id) AS n FROM purchase) t WHERE n BETWEEN 51 AND 100;
+
+-- 25 the next jobs of a queue
+SELECT id FROM purchase WHERE state = 'O' ORDER BY buyer, id LIMIT 10 FOR UPDATE SKIP LOCKED;
+
+-- 26 rows by a list of keys of two columns
+SELECT sum(price) FROM line WHERE (purchase, number) IN (
+  (1, 1), (20, 2), (300, 1), (4000, 3), (5000, 1), (6000, 2), (7000, 1), (8000, 1), (9000, 2), (10000, 1));
+
+-- 27 EXISTS as ORMs write it, beside another condition
+SELECT count(*) FROM buyer b
+WHERE country = 3 OR EXISTS (SELECT 1 FROM purchase p WHERE p.buyer = b.id AND p.total > 300000 LIMIT 1);
+
+-- 28 a few rows of a view that joins
+SELECT b.id, count(v.price) FROM buyer b
+LEFT JOIN (SELECT p.buyer, l.price FROM purchase p JOIN line l ON l.purchase = p.id) v ON v.buyer = b.id
+WHERE b.id BETWEEN 10 AND 20 GROUP BY b.id;
+
+-- 29 an outer join that nothing reads
+SELECT count(*) FROM purchase p LEFT JOIN buyer b ON b.id = p.buyer LEFT JOIN country c ON c.id = b.country;
+
+-- 30 the columns of a table, as an ORM asks for them
+SELECT a.attname, format_type(a.atttypid, a.atttypmod), pg_get_expr(d.adbin, d.adrelid), a.attnotnull FROM pg_attribute a
+LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum LEFT JOIN pg_type t ON t.oid = a.atttypid
+WHERE a.attrelid = 'line'::regclass AND a.attnum > 0 ORDER BY a.attnum;

@@ -55,6 +55,11 @@ struct PlanPrinter {
       heading = "\(subquery.isConstant ? "InitPlan" : "SubPlan") \(index + 1)"
       output.append("  \(heading!)")
       emit(subquery.plan, 2, "->  ")
+      // Whether it comes to that, only running tells.
+      guard let keys = subquery.keys, instrument(keys.plan) != nil else { continue }
+      heading = "hashed SubPlan \(index + 1)"
+      output.append("  \(heading!)")
+      emit(keys.plan, 2, "->  ")
     }
     return output
   }
@@ -368,6 +373,7 @@ struct ExpressionPrinter {
       guard let value = computed[slot] else { return "#\(slot)" }
       return value.columnSlot == nil ? "(\(text(value)))" : text(value)
     case .slot(let n): return "$slot\(n)"
+    case .call where RowIdentity.isIdentity(expression): return "ctid"
     case .call(let function, let arguments): return call(function, arguments)
     case .aggregate(let call): return self.call(call.function, call.arguments)
     case .window(let call):
