@@ -7,6 +7,8 @@ internal import Values
 // bounds are found and every call evaluated. Peers are rows equal in the order's keys. An aggregate over a frame that only
 // grows (its start stays) keeps its state from row to row, so the usual running sums cost one step a row; one that moves is
 // a SlidingAggregate's where that can be; any other is computed anew.
+//
+// Under LIMIT, where no call looks far ahead, a partition is read in pieces, each as long as all before it.
 
 /// One window with all its calls.
 @safe
@@ -54,13 +56,15 @@ final class WindowSource: EvaluatingSource {
   private var peerEnd: [Int32] = []
   private var group: [Int32] = []
   private var row = 0
+  /// So many rows of the partition have all that their values depend on.
+  private var settled = 0
+  private var isWhole = true
   private var hasPending = false
   private var isAtEnd = false
   private let pending: RowStore
   private let stateMemory: UnsafeMutableRawPointer
   private var running: [(start: Int, end: Int)] = []
   private let stateArena = Arena(initialBytes: 1024)
-  /// A frame may be as long as the partition, for every row of it.
 
   init(_ state: ExecutionState, _ window: WindowNode, _ input: RowSource, _ saved: [FrameSlot]) throws(SQLError) {
     self.input = input
@@ -123,7 +127,7 @@ final class WindowSource: EvaluatingSource {
   override func open() throws(SQLError) {
     refresh()
     store.removeAll()
-    row = 0
+    (row, settled, isWhole) = (0, 0, true)
     hasPending = false
     isAtEnd = false
     func distance(_ expression: CompiledExpression?, _ what: String) throws(SQLError) -> Int {
@@ -184,7 +188,30 @@ final class WindowSource: EvaluatingSource {
       hasPending = false
       _ = try add()
     }
+    try readPiece()
+    guard store.count > 0 else { return false }
+    stateArena.reset()
+    running = Array(repeating: (-1, -1), count: calls.count)
+    for call in calls { call.sliding?.reset() }
+    return true
+  }
+
+  /// Reads on until the next row is settled, or the partition ends.
+  private func readPiece() throws(SQLError) {
+    repeat {
+      try read(upTo: window.lookahead == nil ? .max : max(32, 2 * store.count))
+      try findPeers()
+      settled = isWhole ? store.count : Int(peerStart[store.count - 1]) - (window.lookahead ?? 0)
+    } while !isWhole && settled <= row
+  }
+
+  private func read(upTo count: Int) throws(SQLError) {
+    isWhole = true
     while !isAtEnd {
+      guard store.count < count else {
+        isWhole = false
+        return
+      }
       guard try input.next() else {
         isAtEnd = true
         break
@@ -196,12 +223,6 @@ final class WindowSource: EvaluatingSource {
         break
       }
     }
-    guard store.count > 0 else { return false }
-    try findPeers()
-    stateArena.reset()
-    running = Array(repeating: (-1, -1), count: calls.count)
-    for call in calls { call.sliding?.reset() }
-    return true
   }
 
   private func findPeers() throws(SQLError) {
@@ -308,6 +329,11 @@ final class WindowSource: EvaluatingSource {
   // MARK: Calls
 
   override func next() throws(SQLError) -> Bool {
+    if row >= settled, !isWhole {
+      // The input goes on from the row that it gave last.
+      store.load(store.count - 1, frame, saved, from: firstSaved)
+      try readPiece()
+    }
     if row >= store.count {
       guard try readPartition() else { return false }
     }

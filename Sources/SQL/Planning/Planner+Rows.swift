@@ -251,8 +251,9 @@ extension Planner {
       let input = keys.isEmpty ? window.input : .sort(window.input, keys)
       child = self.limit(input, .constant(.int(last), .int8), nil, nil, needed: inner)
     } else {
-      let passes = window.onlyCounts && above.isEmpty && Planner.satisfies(keys, wanted)
-      child = plan(window.input, needed: inner, filters: below, wanted: keys, limit: passes ? limit : nil)
+      if limit != nil, above.isEmpty, Planner.satisfies(keys, wanted) { node.lookahead = window.rowsAhead }
+      child = plan(
+        window.input, needed: inner, filters: below, wanted: keys, limit: node.lookahead == nil ? nil : limit)
     }
     let saved = window.input.slots.intersection(inner)
     if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
@@ -429,5 +430,27 @@ extension LogicalPlan {
 extension FunctionScanNode {
   fileprivate var callsVolatile: Bool {
     items.contains { if case .set(let function, _) = $0.call { function.volatility == .volatile } else { false } }
+  }
+}
+
+extension WindowNode {
+  /// How many rows behind its peers a row's values depend on; nil if that may be all.
+  fileprivate var rowsAhead: Int? {
+    var most = 0
+    for item in items where item.counting == nil {
+      switch item.call.function {
+      case .ranking(.lag), .ranking(.lead):
+        let offset = item.call.arguments.count > 1 ? item.call.arguments[1].constantValue : .int(1)
+        guard case .int(let distance)? = offset, distance.magnitude <= 1000 else { return nil }
+        most = max(most, Int(distance.magnitude))
+      case .aggregate, .ranking(.firstValue), .ranking(.lastValue), .ranking(.nthValue):
+        switch frame.end {
+        case .currentRow, .preceding: break
+        default: return nil
+        }
+      default: return nil
+      }
+    }
+    return most
   }
 }

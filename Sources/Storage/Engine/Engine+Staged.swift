@@ -53,7 +53,9 @@ extension ReadState {
       sources.append((.level(source.cursor), source.newestVersion))
     }
     deletions += tables.rangeDeletions(in: range).filter { $0.concerns(range, at: snapshot) }
-    return VisibleCursor(MergingCursor(sources), deletions, range, at: snapshot, direction)
+    let cursor = VisibleCursor(MergingCursor(sources), deletions, range, at: snapshot, direction)
+    if takesStaged { unsafe cursor.gaps = unsafe .passUnretained(gaps) }
+    return cursor
   }
 }
 

@@ -24,6 +24,7 @@ package final class Engine: Sendable {
   let states: ReadStates
   let snapshots: SnapshotRegistry
   let writer: Mutex<Writer>
+  let gaps: Gaps
   /// Held by the flush that runs.
   let flushing = Mutex<Void>(())
   let flusher = RepeatingThread()
@@ -89,7 +90,8 @@ package final class Engine: Sendable {
     snapshots.start(floor: store.garbageFloor, visible: start.version)
     arenas = ArenaReserve()
     let active = Memtable(sizeBytes: options.memtableSizeBytes, reserve: arenas)
-    states = ReadStates(ReadState(memtables: [active], tables: store.current))
+    gaps = Gaps(applied: start.version, patience: options.gapDeletions)
+    states = ReadStates(ReadState(memtables: [active], tables: store.current, gaps: gaps))
     writer = Mutex(Writer(active: active, position: start, flushed: start))
   }
 
@@ -164,15 +166,18 @@ package final class Engine: Sendable {
         } catch { throw stop(&writer, .malformedGroup(slot: slot, error)) }
         guard try makeRoom(&writer, slot, operations: operations, payloadSizeBytes: payload.count) else { return false }
         var staged: [StagedInterval] = []
+        let last = firstVersion.advanced(by: UInt64(transactionCount - 1))
         do throws(DecodingError) {
           if takesStaged {
             staged = unsafe try GroupPayload.stagedIntervals(
               payload, firstVersion: firstVersion, transactionCount: transactionCount)
           }
-          var group = unsafe GroupPayload(payload, firstVersion: firstVersion, transactionCount: transactionCount)
+          let whole = unsafe GroupPayload(payload, firstVersion: firstVersion, transactionCount: transactionCount)
+          var group = unsafe whole
           while let (version, batch) = unsafe try group.next() { unsafe try writer.active.insert(batch, version) }
+          if takesStaged { gaps.forget(through: last) } else { unsafe try gaps.note(whole, through: last) }
         } catch { throw stop(&writer, .malformedGroup(slot: slot, error)) }
-        writer.position = (slot, firstVersion.advanced(by: UInt64(transactionCount - 1)))
+        writer.position = (slot, last)
         if !staged.isEmpty {
           rotate(&writer, always: true, staged: staged)
           return true
@@ -248,7 +253,7 @@ package final class Engine: Sendable {
     let tables = store.current
     let hasStaged = writer.waiting.contains { !$0.staged.isEmpty }
     let staged = hasStaged ? [[]] + writer.waiting.reversed().map(\.staged) : []
-    states.install(ReadState(memtables: memtables, tables: tables, staged: staged))
+    states.install(ReadState(memtables: memtables, tables: tables, gaps: gaps, staged: staged))
     let late = max(0, writer.waiting.count - options.waitingMemtables + 1)
     let deep = max(0, tables.sublevels.count - 3 * options.compaction.level0Sublevels)
     pressure.nanoseconds.store(UInt64(late * late) * 500_000 + UInt64(deep) * 250_000, ordering: .relaxed)

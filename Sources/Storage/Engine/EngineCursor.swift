@@ -189,6 +189,8 @@ package final class EngineCursor {
   /// The key and the value; valid after `next()` returned true, until the next call.
   package var key: UnsafeRawBufferPointer { unsafe cursor.key }
   package var value: UnsafeRawBufferPointer { unsafe cursor.value }
+  /// How many deleted keys were stepped over at the range's beginning.
+  package var deletionsPassed: Int { unsafe cursor.deletionsPassed }
   /// The version that wrote the value.
   package var version: Version { unsafe cursor.version }
 }

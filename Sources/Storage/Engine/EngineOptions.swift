@@ -36,6 +36,8 @@ package struct EngineOptions: Sendable {
   package var onDamage: @Sendable (StorageError) -> Void = { _ in }
   /// Nothing is moved into tables, and none are merged, though somebody asks.
   package var isFrozen = false
+  /// After so many deleted keys at the beginning of its range, a scan asks how far they reach (Gaps.swift).
+  package var gapDeletions = 16
   /// Flush and compact on threads of the engine; otherwise only when asked (deterministic tests).
   package var background = true
 

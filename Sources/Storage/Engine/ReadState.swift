@@ -29,8 +29,11 @@ final class ReadState: @unchecked Sendable {
   let tables: TableSet
   /// For each memtable what its last group takes in (Engine+Staged.swift); empty where none does.
   let staged: [[StagedInterval]]
+  /// The engine's.
+  let gaps: Gaps
 
-  init(memtables: [Memtable], tables: TableSet, staged: [[StagedInterval]] = []) {
+  init(memtables: [Memtable], tables: TableSet, gaps: Gaps, staged: [[StagedInterval]] = []) {
+    self.gaps = gaps
     self.staged = staged
     self.memtables = memtables
     self.tables = tables

@@ -15,7 +15,8 @@ internal import Platform
 //
 // A range may be long and show nothing: whoever passes over hidden entries asks now and then whether anybody still waits.
 //
-// Long chains of versions and long deleted spans are passed by seeking: after `patience` steps of one kind.
+// Long chains of versions and long deleted spans are passed by seeking: after `patience` steps of one kind. So are deleted keys
+// at a range's beginning, where earlier scans have told how far they reach (Gaps.swift).
 
 /// The visible keys of a range in one snapshot.
 @safe
@@ -30,6 +31,10 @@ package final class VisibleCursor<Base: InternalCursor> {
   private let upper: OwnedBytes?
   @exclusivity(unchecked) private var deletions: RangeDeletionProbe
   private let hasDeletions: Bool
+  // Unsafe: the state that has the sources has it, too. A counted reference would be one line that all readers write.
+  @exclusivity(unchecked) var gaps: Unmanaged<Gaps>?
+  /// How many deleted keys were stepped over at the range's beginning.
+  @exclusivity(unchecked) private(set) var deletionsPassed = 0
 
   /// The key that was decided last; or one that was only sought, if `isSought`.
   @exclusivity(unchecked) private var lastKey = OwnedBytes()
@@ -187,6 +192,46 @@ package final class VisibleCursor<Base: InternalCursor> {
 
   private func seekLower() throws(StorageError) {
     unsafe try base.seek(lower.bytes, snapshot)
+    if base.isValid, base.kind != .put || base.version > snapshot, let gaps = unsafe gaps {
+      try passDeleted(unsafe gaps.takeUnretainedValue())
+    }
+  }
+
+  /// Goes to the first put that decides a key.
+  @inline(never)
+  private func passDeleted(_ gaps: Gaps) throws(StorageError) {
+    var (passed, newer) = (0, 0)
+    var end = upper
+    while base.isValid {
+      if let upper, unsafe compareKeys(base.key, upper.bytes) >= 0 { break }
+      let isNewer = base.version > snapshot
+      if !isNewer, base.kind == .put {
+        end = nil
+        break
+      }
+      unsafe lastKey.assign(base.key)
+      unsafe isSought = isNewer
+      try passHidden()
+      if isNewer {
+        newer += 1
+        // An old snapshot: what is new is passed more quickly in batches.
+        guard newer <= 16 * patience else { return }
+        unsafe try base.seek(lastKey.bytes, snapshot)
+        continue
+      }
+      try base.leaveKey()
+      try passOlderVersions()
+      passed += 1
+      guard passed == gaps.patience, let known = unsafe gaps.end(from: lower.bytes, at: snapshot),
+        unsafe known.withUnsafeBytes({ unsafe compareKeys($0, lastKey.bytes) > 0 })
+      else { continue }
+      unsafe known.withUnsafeBytes { unsafe lastKey.assign($0) }
+      unsafe isSought = true
+      unsafe try base.seek(lastKey.bytes, snapshot)
+    }
+    unsafe deletionsPassed = passed
+    guard passed >= 4 * gaps.patience, end != nil || base.isValid else { return }
+    gaps.learn(from: lower.array, to: unsafe end?.array ?? Array(base.key), at: snapshot)
   }
 
   /// Passes the entries of the key that is decided.

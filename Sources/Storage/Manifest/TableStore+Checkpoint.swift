@@ -124,6 +124,7 @@ extension Engine {
         writer.active = Memtable(sizeBytes: options.memtableSizeBytes, reserve: arenas)
         writer.position = (flushed.slot, flushed.version)
         writer.flushed = writer.position
+        gaps.forget(through: flushed.version)
         writer.flushFailure = nil
         // What stopped it (a damaged table) is gone.
         if writer.failure != .closed { writer.failure = nil }

@@ -170,6 +170,25 @@ import Testing
     }
   }
 
+  /// Under LIMIT partitions are read in pieces; OFFSET hides the limit.
+  @Test(arguments: 1...2 as ClosedRange<UInt64>)
+  func windowsInPieces(_ seed: UInt64) throws {
+    var maker = Maker(random: SeededRandomness(seed: seed))
+    let session = try tables(&maker, isPartitioned: false)
+    for _ in 0..<30 {
+      let call = maker.one(["sum(x.b)", "max(x.s)", "lag(x.s, -3)", "lead(x.id, 40)", "last_value(x.s)", "ntile(3)"])
+      let frame = maker.one(["", "ROWS 20 PRECEDING", "GROUPS 2 PRECEDING", "ROWS BETWEEN 1 PRECEDING AND 1 FOLLOWING"])
+      let query = """
+        SELECT x.id, x.s, y.n, \(call) OVER (\(maker.one(["", "PARTITION BY x.f"])) ORDER BY x.id, y.n \(frame)) AS v
+        FROM t x, LATERAL (VALUES (x.n), (x.n + 1)) y (n)
+        """
+      let limit = "LIMIT \(maker.one([5, 100, 1000]))"
+      let expected = session.lines("SELECT * FROM (\(query) OFFSET 0) z \(limit)")
+      #expect(expected.count > 5, "seed \(seed): \(query): \(expected)")
+      #expect(session.lines("\(query) \(limit)") == expected, "seed \(seed): \(query) \(limit)")
+    }
+  }
+
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
   func overlappingRanges(_ seed: UInt64) throws {
     var maker = Maker(random: SeededRandomness(seed: seed))

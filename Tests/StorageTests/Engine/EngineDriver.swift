@@ -26,6 +26,7 @@ final class EngineDriver {
     var options = EngineOptions()
     options.memtableSizeBytes = memtableSizeBytes
     options.background = false
+    options.gapDeletions = 1
     options.blockCacheSizeBytes = 64 << 10
     options.tables.blockSizeBytes = 256
     options.tables.indexBlockSizeBytes = 256
