@@ -16,6 +16,20 @@ package final class RowsIterator: SetIterator {
   }
 }
 
+/// Rows that are known beforehand, with their values side by side.
+final class ValuesIterator: SetIterator {
+  private let values: [Value]
+  private let width: Int
+  private var next = 0
+  init(_ values: [Value], width: Int = 1) { (self.values, self.width) = (values, width) }
+  func next(_ output: UnsafeMutablePointer<Value>, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
+    guard next < values.count else { return false }
+    for index in 0..<width { unsafe output[index] = values[next + index] }
+    next += width
+    return true
+  }
+}
+
 private final class IntegerSeries: SetIterator {
   private var current: Int64
   private let stop: Int64

@@ -59,7 +59,10 @@ package import Syntax
     Bytes.with(array) { copy($0) }
   }
 
-  package func copy(_ text: String) -> Bytes { copy([UInt8](text.utf8)) }
+  package func copy(_ text: String) -> Bytes {
+    var text = text
+    return text.withUTF8 { unsafe copy(Bytes(UnsafeRawBufferPointer($0))) }
+  }
 
   /// A copy behind which there is room for `room` bytes more: see `lengthen`.
   func copy(_ bytes: Bytes, room: Int) -> Bytes {

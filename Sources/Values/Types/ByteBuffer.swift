@@ -73,10 +73,11 @@
     count &+= array.count
   }
   package mutating func append(_ text: String) {
-    for byte in text.utf8 { append(byte) }
+    var text = text
+    text.withUTF8 { unsafe append(Bytes(UnsafeRawBufferPointer($0))) }
   }
   package mutating func append(_ text: StaticString) {
-    unsafe append(Bytes(start: text.utf8Start, count: text.utf8CodeUnitCount))
+    append(Bytes(text))
   }
   /// `count` copies of `byte`.
   @inlinable package mutating func append(repeating byte: UInt8, count n: Int) {

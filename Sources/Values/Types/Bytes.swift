@@ -23,6 +23,8 @@ internal import Glibc
     }
   }
 
+  init(_ text: StaticString) { unsafe self.init(start: text.utf8Start, count: text.utf8CodeUnitCount) }
+
   /// No bytes, at an address that may be read for none.
   @inlinable package static var empty: Bytes {
     unsafe Bytes(start: UnsafeRawPointer(bitPattern: 16).unsafelyUnwrapped, count: 0)

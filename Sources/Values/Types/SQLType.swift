@@ -294,9 +294,18 @@ package enum TypeTable {
   package static let byName: [String: TypeInfo] = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
   static func info(_ id: TypeID) -> TypeInfo {
+    if id.rawValue < places.count, places[Int(id.rawValue)] >= 0 { return all[Int(places[Int(id.rawValue)])] }
     if let known = byID[id] { return known }
     return id.needsCatalog ? TypeScope.entry(id)?.info ?? id.definedInfo : unknownInfo
   }
+  /// Of the types in `all` by their numbers, -1 for none: arrays and rows ask for them with every value.
+  private static let places: [Int16] = {
+    var places = [Int16](repeating: -1, count: 8192)
+    for (index, info) in all.enumerated() where info.id.rawValue < places.count {
+      places[Int(info.id.rawValue)] = Int16(index)
+    }
+    return places
+  }()
   private static let unknownInfo = byID[.unknown]!
 
   /// The type that SQL calls `name`: pg_type's name or a spelling such as `integer`, `double precision`, `decimal`.
