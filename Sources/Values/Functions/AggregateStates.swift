@@ -56,9 +56,11 @@ struct IntervalSum: BitwiseCopyable {
   }
 }
 
-/// A sum of numerics: small ones in 128 bits at the largest scale seen so far; the rest as a held numeric.
+/// A sum of numerics: small ones in 128 bits at the largest scale seen so far; longer ones in columns; the rest as a
+/// held numeric.
 package struct NumericSum: BitwiseCopyable {
   var count: Int64 = 0
+  private var columns = NumericColumns()
   private var small: Int128 = 0
   private var scale: Int32 = 0
   private var hasLarge = false
@@ -89,7 +91,18 @@ package struct NumericSum: BitwiseCopyable {
       small = term
       return
     }
+    if let long = LongNumeric(x), columns.add(long, arena) { return }
     try addLarge(x, arena)
+  }
+
+  /// - Parameter scratch: for what is not kept.
+  mutating func add(squareOf x: Value, _ arena: Arena, scratch: Arena) throws(SQLError) {
+    let isSmall = x.isFiniteSmallNumeric && x.displayScale <= 9 && x.mantissa.magnitude < 1 << 31
+    if !isSmall, let long = LongNumeric(x, scratch), columns.add(squareOf: long, arena) {
+      count += 1
+    } else {
+      try add(try Numeric.multiply(x, x, scratch), arena)
+    }
   }
 
   mutating func add(_ other: NumericSum, _ arena: Arena) throws(SQLError) {
@@ -110,7 +123,8 @@ package struct NumericSum: BitwiseCopyable {
   }
 
   func total(_ arena: Arena) throws(SQLError) -> Value {
-    let part = Numeric.make(small, scale: Int(scale), arena)
+    var part = Numeric.make(small, scale: Int(scale), arena)
+    if let more = columns.total { part = try Numeric.add(part, Numeric.make(more, arena), arena) }
     return hasLarge ? try Numeric.add(part, large.value, arena) : part
   }
 }

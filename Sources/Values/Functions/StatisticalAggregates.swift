@@ -93,7 +93,7 @@ extension FunctionRegistry {
           { (s, a, c) throws(SQLError) in
             let x = type == .numeric ? a[0] : Numeric.fromInt(a[0].int, c.arena)
             try s.sum.add(x, c.stateArena)
-            try s.squares.add(try Numeric.multiply(x, x, c.arena), c.stateArena)
+            try s.squares.add(squareOf: x, c.stateArena, scratch: c.arena)
           },
           combine: { (s, t, c) throws(SQLError) in
             try s.sum.add(t.sum, c.stateArena)

@@ -102,6 +102,17 @@ enum FloatText {
     }
   }
 
+  /// value · 10^decimals, exactly rounded as printf does it (half to even), where two words can do that. Not for negative values.
+  static func scaled(_ value: Double, _ decimals: Int) -> UInt128? {
+    if value == 0 { return 0 }
+    let shift = 1075 - Int(value.exponentBitPattern)
+    guard decimals >= 0, decimals <= 22, shift >= 1, shift <= 127 else { return nil }
+    let product = UInt128(value.significandBitPattern | 1 << 52) * Numeric.powers[decimals].magnitude
+    let whole = product >> shift
+    let (rest, half) = (product - whole << shift, UInt128(1) << (shift - 1))
+    return rest > half || (rest == half && whole & 1 == 1) ? whole + 1 : whole
+  }
+
   private static let powersOfTen: [UInt64] = {
     var powers: [UInt64] = [1]
     for _ in 1...19 { powers.append(powers[powers.count - 1] * 10) }

@@ -71,13 +71,13 @@ internal import Syntax
 
   private var digits: UnsafeRawPointer { unsafe bytes.start + LongNumeric.headSize }
 
-  @inline(__always) private func digit(_ index: Int) -> Int {
+  @inline(__always) func digit(_ index: Int) -> Int {
     index >= 0 && index < count
       ? Int(unsafe UInt16(littleEndian: digits.loadUnaligned(fromByteOffset: 2 &* index, as: UInt16.self))) : 0
   }
 
   /// The weight of the last digit.
-  private var bottom: Int { weight - count + 1 }
+  var bottom: Int { weight - count + 1 }
 
   // MARK: Results
 

@@ -380,6 +380,17 @@ package enum Numeric {
   package static func fromDouble(_ value: Double, digits: Int, _ arena: Arena) throws(SQLError) -> Value {
     if value.isNaN { return .numericNaN }
     if value.isInfinite { return value > 0 ? .numericInfinity : .numericNegativeInfinity }
+    if value == 0 { return Value(mantissa: 0, scale: 0) }
+    // From a decimal more than there can be, since the logarithm may be off by one near a power of ten.
+    var scale = digits - Int(log10(abs(value)).rounded(.down))
+    while let scaled = FloatText.scaled(abs(value), scale) {
+      if scaled <= powers[digits].magnitude {
+        var mantissa = Int64(scaled)
+        while scale > 0, mantissa % 10 == 0 { (mantissa, scale) = (mantissa / 10, scale - 1) }
+        return make(Int128(value < 0 ? -mantissa : mantissa), scale: scale, arena)
+      }
+      scale -= 1
+    }
     var text = [UInt8](repeating: 0, count: 64)
     let length = unsafe text.withUnsafeMutableBytes { buffer in
       unsafe withVaList([Int32(digits), value]) { list in

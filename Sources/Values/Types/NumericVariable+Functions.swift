@@ -28,6 +28,7 @@ extension NumericVariable {
       result.displayScale = max(scale, 0)
       return result
     }
+    if let root = ShortNumeric(self)?.squareRoot(scale: scale) { return root }
     // As m · 10000^(2k): the root is √m · 10000^k. Over m, whose root has one or two digits before the point, every
     // iteration runs with as many decimals as it can make right, twice those of the one before: the last one costs as
     // much as all before it.
@@ -116,6 +117,7 @@ extension NumericVariable {
   }
 
   func exponential(scale: Int) throws(SQLError) -> NumericVariable {
+    if let result = ShortNumeric(self)?.exponential(scale: scale) { return result }
     var value = approximateNoOverflow
     if abs(value) >= Double(NumericVariable.maximumResultScale * 3) {
       if value > 0 { throw NumericVariable.overflow() }
@@ -193,6 +195,7 @@ extension NumericVariable {
 
   /// ln(self) to `scale` decimals: roots until 0.9 < x < 1.1, then 2·(z + z³/3 + z⁵/5 …) with z = (x-1)/(x+1).
   func naturalLogarithm(scale: Int) throws(SQLError) -> NumericVariable {
+    if let result = ShortNumeric(self)?.logarithm(scale: scale) { return result }
     // A number with very many digits is taken as m · 10000^k: the roots would run over all its digits, of which the result
     // shows few. ln is then ln m + k · ln 10000, and of m no more digits count than the result has.
     if abs(weight) > 16 {
@@ -280,6 +283,7 @@ extension NumericVariable {
     value *= 0.434294481903252
     var scale = NumericVariable.minimumSignificantDigits - Int(value)
     scale = NumericVariable.clampScale(max(scale, displayScale, exponent.displayScale))
+    if !isNegative, let result = ShortNumeric(self)?.power(exponent, scale: scale) { return result }
     let significant = max(scale + Int(value), 0) + 8
     let workScale = max(significant - lnWeight + 8, 0)
     let product = try NumericVariable.multiply(

@@ -41,20 +41,33 @@ struct NumericVariable: Sendable {
     // Shift so that the point falls between digits: the last digit holds 4 decimals.
     let fraction = (scale + 3) / 4
     let shift = fraction * 4 - scale
-    var reversed: [Int16] = []
-    reversed.reserveCapacity(11)
-    let power = NumericVariable.smallPowers[shift]
+    let power = UInt64(NumericVariable.smallPowers[shift])
     // The first (lowest) digit absorbs the shift so that the magnitude need not be multiplied (which could overflow).
-    let lowBase = UInt128(10000 / power)
-    reversed.append(Int16(magnitude % lowBase) * Int16(power))
-    var rest = magnitude / lowBase
-    while rest != 0 {
-      reversed.append(Int16(truncatingIfNeeded: rest % 10000))
-      rest /= 10000
+    var rest = magnitude
+    func take(_ base: UInt64) -> UInt64 {
+      // A division of two words is a call.
+      if let word = UInt64(exactly: rest) {
+        rest = UInt128(word / base)
+        return word % base
+      }
+      let quotient = rest / UInt128(base)
+      defer { rest = quotient }
+      return UInt64(truncatingIfNeeded: rest &- quotient &* UInt128(base))
     }
-    weight = reversed.count - 1 - fraction
-    digits = reversed.reversed()
-    normalize()
+    var reversed = SIMD16<Int16>.zero
+    reversed[0] = Int16(take(10000 / power) * power)
+    var count = 1
+    while rest != 0 {
+      reversed[count] = Int16(take(10000))
+      count += 1
+    }
+    weight = count - 1 - fraction
+    var last = 0
+    while reversed[last] == 0 { last += 1 }
+    unsafe digits = Array(unsafeUninitializedCapacity: count - last) { [reversed] digits, used in
+      used = count - last
+      for index in 0..<used { unsafe digits[index] = reversed[count - 1 - index] }
+    }
   }
 
   static let smallPowers = [1, 10, 100, 1000, 10000]
