@@ -1,6 +1,7 @@
 // Regular expressions: PostgreSQL's advanced ones (ARE), over Unicode scalars.
 //
-// A pattern becomes a Thompson automaton. Finding is a simulation of all its states at once, so time is at most
+// A pattern becomes a Thompson automaton. Finding is a simulation of all its states at once (`RegexSimulation.swift`), whose
+// steps are remembered where they can be (`RegexAutomaton.swift`). Places in a text are those of its bytes. Time is at most
 // (states · characters) whatever the pattern: no input can make it explode. Of the matches that begin leftmost the longest
 // is taken (or the shortest, when the expression prefers that: when its first quantifier is a lazy one), as POSIX says.
 // Sub-matches are then found within the match's bounds (`RegexCaptures.swift`).
@@ -11,6 +12,7 @@
 // (?flags) and ***: or ***= at the start; flags i c n p w s x q m b(refused) e(refused).
 
 internal import Platform
+internal import Synchronization
 internal import Syntax
 
 final class Regex: Sendable {
@@ -69,11 +71,11 @@ final class Regex: Sendable {
 
   let program: [Instruction]
   let sets: [CharacterSet]
-  /// The programs of lookaround.
+  /// The programs of lookaround; those that look behind read backwards.
   let looks: [Regex]
   let groupCount: Int
   /// How many loops save where their rounds begin.
-  private let markCount: Int
+  let markCount: Int
   let prefersShortest: Bool
   let hasReferences: Bool
   let newlineSensitive: Bool
@@ -81,7 +83,14 @@ final class Regex: Sendable {
   /// Finds groups; nil if there are none, or references to them.
   private let captures: RegexCaptures?
   /// When the pattern begins with a literal scalar, where a match can begin.
-  private let firstScalar: UInt32?
+  let firstScalar: UInt32?
+  /// Whether a match can begin only where the text does.
+  private let isAnchored: Bool
+  /// Lookaround and references ask for more than a set of places can remember.
+  private let isRegular: Bool
+  private let madeAutomaton = AtomicLazyReference<RegexAutomaton>()
+  /// How much text there was before the automaton, which does not pay for a pattern that meets one short text.
+  private let warmth = Atomic(0)
 
   static let stateLimit = 50_000
   static let stepLimit = 20_000_000
@@ -116,13 +125,19 @@ final class Regex: Sendable {
     self.hasReferences = hasReferences
     newlineSensitive = flags.newlineAnchors
     foldsCase = flags.ignoreCase
+    isRegular = !hasReferences && looks.isEmpty && program.count <= RegexAutomaton.programLimit
     var first: UInt32? = nil
+    var isAnchored = false
     for instruction in program {
       if case .save = instruction { continue }
       if case .scalar(let scalar) = instruction { first = scalar }
+      if case .assertion(let kind) = instruction {
+        isAnchored = kind == .textStart || (kind == .lineStart && !flags.newlineAnchors)
+      }
       break
     }
     firstScalar = first
+    self.isAnchored = isAnchored
   }
 
   // MARK: Building
@@ -201,7 +216,7 @@ final class Regex: Sendable {
         program.append(.save(2 * index + 1))
       case .assertion(let assertion): program.append(.assertion(assertion))
       case .look(let inner, let ahead, let negated):
-        looks.append(try Regex(inner, groups: 0, flags: flags, hasReferences: false))
+        looks.append(try Regex(ahead ? inner : inner.reversed, groups: 0, flags: flags, hasReferences: false))
         program.append(.look(looks.count - 1, ahead: ahead, negated: negated))
       case .reference(let index): program.append(.reference(index))
       }
@@ -220,7 +235,41 @@ final class Regex: Sendable {
       .compactMap { $0.unicodeScalars.count == 1 ? $0.unicodeScalars.first!.value : nil }.filter { $0 != scalar }
   }
 
-  static func isWord(_ scalar: UInt32) -> Bool { scalar == 95 || isInClass(scalar, UInt8(ascii: "w")) }
+  static func isWord(_ scalar: UInt32) -> Bool {
+    guard scalar < 128 else { return isInClass(scalar, UInt8(ascii: "w")) }
+    return scalar == 95 || TextScan.isLetter(UInt8(scalar)) || TextScan.isDigit(UInt8(scalar))
+  }
+
+  /// Whether the instruction at `place` reads the character.
+  func takes(_ scalar: UInt32, at place: Int) -> Bool {
+    switch program[place] {
+    case .scalar(let own): own == scalar
+    case .set(let set): sets[set].contains(scalar)
+    default: false
+    }
+  }
+
+  /// All that assertions ask of what stands on one side of a place.
+  enum Neighbour: UInt8 {
+    case edge, newline, word, other
+
+    init(_ scalar: UInt32) { self = scalar == 10 ? .newline : Regex.isWord(scalar) ? .word : .other }
+    init(_ text: Bytes, before at: Int) { self = at > 0 ? Neighbour(text.scalar(before: at).value) : .edge }
+    init(_ text: Bytes, after at: Int) { self = at < text.count ? Neighbour(text.scalar(at: at).value) : .edge }
+  }
+
+  func holds(_ assertion: Assertion, _ before: Neighbour, _ after: Neighbour) -> Bool {
+    switch assertion {
+    case .textStart: before == .edge
+    case .textEnd: after == .edge
+    case .lineStart: before == .edge || (newlineSensitive && before == .newline)
+    case .lineEnd: after == .edge || (newlineSensitive && after == .newline)
+    case .wordStart: before != .word && after == .word
+    case .wordEnd: before == .word && after != .word
+    case .wordBoundary: (before == .word) != (after == .word)
+    case .notWordBoundary: (before == .word) == (after == .word)
+    }
+  }
 
   /// d digit, w word, s space, and the POSIX classes: a alpha, n alnum, u upper, l lower, p punct, b blank, c cntrl,
   /// g graph, r print, x xdigit.
@@ -251,304 +300,94 @@ final class Regex: Sendable {
 
   // MARK: Finding
 
-  /// A match: the bounds of the whole and of each group (-1 where a group took no part), in scalar offsets.
   struct Match {
-    var bounds: [Int]
-    var range: Range<Int> { bounds[0]..<bounds[1] }
+    let range: Range<Int>
+    /// The bounds of the whole and of each group (-1 where a group took no part); none where groups were not asked for.
+    var bounds: [Int] = []
     /// What the group took part with; nil for a group that did not, and for one that the expression does not have.
     func group(_ index: Int) -> Range<Int>? {
+      if index == 0 { return range }
       guard index >= 0, index < bounds.count / 2, bounds[2 * index] >= 0, bounds[2 * index + 1] >= bounds[2 * index]
       else { return nil }
       return bounds[2 * index]..<bounds[2 * index + 1]
     }
   }
 
-  func matches(_ text: [UInt32]) throws(SQLError) -> Bool {
-    if hasReferences { return try find(text, from: 0, captures: false) != nil }
+  /// - Parameter count: of the bytes that it is for.
+  private func automaton(for count: Int) -> RegexAutomaton? {
+    if let made = madeAutomaton.load() { return made }
+    guard isRegular, warmth.wrappingAdd(count + 32, ordering: .relaxed).newValue > 256 else { return nil }
+    return RegexAutomaton().map { madeAutomaton.storeIfNil($0) }
+  }
+
+  func matches(_ text: Bytes) throws(SQLError) -> Bool {
     var meter = StopMeter()
+    if hasReferences { return try backtrack(text, from: 0, &meter) != nil }
+    if let automaton = automaton(for: text.count), let outcome = try search(automaton, text, from: 0, &meter) {
+      return outcome.isFound
+    }
     return try simulate(text, from: 0, anchored: false, anyEnd: true, &meter) != nil
   }
 
   /// The first match that begins at `from` or behind it.
-  func find(_ text: [UInt32], from: Int, captures: Bool = true) throws(SQLError) -> Match? {
+  func find(_ text: Bytes, from: Int, withGroups: Bool, _ meter: inout StopMeter) throws(SQLError) -> Match? {
     guard from <= text.count else { return nil }
-    var meter = StopMeter()
-    if hasReferences {
-      for start in from...text.count {
-        var search = Backtracker(self, text, start: start)
-        if let bounds = try search.run(&meter) { return Match(bounds: bounds) }
-      }
-      return nil
+    if hasReferences { return try backtrack(text, from: from, &meter) }
+    guard let range = try leftmost(text, from: from, &meter) else { return nil }
+    guard withGroups, let captures else { return Match(range: range) }
+    return Match(range: range, bounds: try captures.find(text, range, groups: groupCount, &meter))
+  }
+
+  /// Whether there is a match, and a place before which none begins; nil where the automaton cannot tell.
+  private func search(
+    _ automaton: RegexAutomaton, _ text: Bytes, from: Int, _ meter: inout StopMeter
+  ) throws(SQLError) -> (isFound: Bool, earliest: Int)? {
+    var isFound = false
+    let mode: RegexAutomaton.Mode = isAnchored ? .forwards : .searching
+    let read = try automaton.run(self, mode, text, from: from, to: text.count, &meter) { _ in
+      isFound = true
+      return true
     }
-    guard let (start, end) = try simulate(text, from: from, anchored: false, anyEnd: false, &meter) else { return nil }
-    if groupCount == 0 || !captures { return Match(bounds: [start, end]) }
-    guard let groups = self.captures else { return Match(bounds: [start, end]) }
-    return Match(bounds: try groups.find(text, start..<end, groups: groupCount, &meter))
+    return read.map { (isFound, $0.earliest) }
+  }
+
+  private func leftmost(_ text: Bytes, from: Int, _ meter: inout StopMeter) throws(SQLError) -> Range<Int>? {
+    var start = from
+    if let automaton = automaton(for: text.count - from),
+      let (isFound, earliest) = isAnchored ? (true, from) : try search(automaton, text, from: from, &meter)
+    {
+      guard isFound else { return nil }
+      start = earliest
+      // One beginning after the other, as long as those that fail do not read the same text again and again.
+      var (wasted, farthest) = (0, start)
+      while wasted <= 256 + 32 * (farthest - earliest) {
+        var end: Int?
+        let read = try automaton.run(self, .forwards, text, from: start, to: text.count, &meter) { place in
+          end = place
+          return prefersShortest
+        }
+        guard let stop = read?.stop else { break }
+        if let end { return start..<end }
+        guard start < text.count, !isAnchored else { return nil }
+        try meter.spend()
+        (wasted, farthest) = (wasted + stop - start, max(farthest, stop))
+        start = text.scalar(at: start).next
+      }
+    }
+    return try simulate(text, from: start, anchored: false, anyEnd: false, &meter)
   }
 
   /// Tells the places of `range` up to which the expression matches from its start, in order; read backwards, those from
-  /// which it matches to the end. Ends when `found` says so.
+  /// which it matches to the end. Ends when `found` says so. It may begin anew, and tell of the same places again.
+  @inline(__always)
   func reach(
-    _ text: [UInt32], _ range: Range<Int>, backwards: Bool, _ meter: inout StopMeter, _ found: (Int) -> Bool
+    _ text: Bytes, _ range: Range<Int>, backwards: Bool, _ meter: inout StopMeter, _ found: (Int) -> Bool
   ) throws(SQLError) {
-    var current = StateList(program.count)
-    var next = StateList(program.count)
-    var at = backwards ? range.upperBound : range.lowerBound
-    let end = backwards ? range.lowerBound : range.upperBound
-    try add(0, start: 0, at, text, &current, &meter)
-    while !current.isEmpty {
-      try meter.spend(current.count)
-      let following = backwards ? at - 1 : at + 1
-      for index in 0..<current.count {
-        let state = current[index].state
-        switch program[state] {
-        case .match: if found(at) { return }
-        case .scalar(let scalar):
-          if at != end, text[min(at, following)] == scalar {
-            try add(state + 1, start: 0, following, text, &next, &meter)
-          }
-        case .set(let set):
-          if at != end, sets[set].contains(text[min(at, following)]) {
-            try add(state + 1, start: 0, following, text, &next, &meter)
-          }
-        default: break
-        }
-      }
-      if at == end { return }
-      swap(&current, &next)
-      next.removeAll()
-      at = following
-    }
-  }
-
-  /// The leftmost match's bounds, longest or shortest as preferred; with `anyEnd` the first that is noticed.
-  private func simulate(
-    _ text: [UInt32], from: Int, anchored: Bool, anyEnd: Bool, _ meter: inout StopMeter
-  ) throws(SQLError) -> (Int, Int)? {
-    var current = StateList(program.count)
-    var next = StateList(program.count)
-    // Leftmost first: one start at a time would be quadratic, so each state carries its start and earlier starts win.
-    var best: (Int, Int)? = nil
-    var at = from
-    while true {
-      if best == nil, !anchored || at == from {
-        if let firstScalar, current.isEmpty, at < text.count, text[at] != firstScalar {
-          // Nothing alive: skip to where a match can begin.
-          if anchored { return nil }
-          var skip = at + 1
-          while skip < text.count, text[skip] != firstScalar { skip += 1 }
-          if skip >= text.count { return nil }
-          at = skip
-        }
-        try add(0, start: at, at, text, &current, &meter)
-      }
-      if current.isEmpty { break }
-      try meter.spend(current.count)
-      for index in 0..<current.count {
-        let (state, start) = current[index]
-        if let found = best, start > found.0 { continue }
-        switch program[state] {
-        case .match:
-          if anyEnd { return (start, at) }
-          if best == nil || start < best!.0 || (start == best!.0 && !prefersShortest) { best = (start, at) }
-        case .scalar(let scalar):
-          if at < text.count, text[at] == scalar { try add(state + 1, start: start, at + 1, text, &next, &meter) }
-        case .set(let set):
-          if at < text.count, sets[set].contains(text[at]) {
-            try add(state + 1, start: start, at + 1, text, &next, &meter)
-          }
-        default: break
-        }
-      }
-      swap(&current, &next)
-      next.removeAll()
-      if at >= text.count { break }
-      at += 1
-      if best != nil, current.isEmpty { break }
-    }
-    return best
-  }
-
-  /// The states reachable without reading, from `state`.
-  private func add(
-    _ state: Int, start: Int, _ at: Int, _ text: [UInt32], _ list: inout StateList, _ meter: inout StopMeter
-  ) throws(SQLError) {
-    var pending = [state]
-    while let s = pending.popLast() {
-      guard list.insert(s, start) else { continue }
-      switch program[s] {
-      case .jump(let target): pending.append(target)
-      case .split(let first, let second):
-        pending.append(second)
-        pending.append(first)
-      case .save: pending.append(s + 1)
-      case .assertion(let assertion): if holds(assertion, at, text) { pending.append(s + 1) }
-      case .look(let index, let ahead, let negated):
-        if try looks[index].looksLike(text, at, ahead: ahead, &meter) != negated { pending.append(s + 1) }
-      default: break
-      }
-    }
-  }
-
-  /// Lookaround: whether the expression matches from here, or up to here.
-  fileprivate func looksLike(
-    _ text: [UInt32], _ at: Int, ahead: Bool, _ meter: inout StopMeter
-  ) throws(SQLError) -> Bool {
-    if ahead { return try simulate(text, from: at, anchored: true, anyEnd: true, &meter) != nil }
-    let head = Array(text[0..<at])
-    try meter.spend(at >> 3)
-    for start in 0...at {
-      if try endsExactly(head, from: start, &meter) { return true }
-    }
-    return false
-  }
-
-  private func endsExactly(_ text: [UInt32], from: Int, _ meter: inout StopMeter) throws(SQLError) -> Bool {
-    var current = StateList(program.count)
-    var next = StateList(program.count)
-    try add(0, start: from, from, text, &current, &meter)
-    var at = from
-    while true {
-      // Also for the lists, which are made anew for each beginning.
-      try meter.spend(current.count + 16)
-      for index in 0..<current.count {
-        let (state, start) = current[index]
-        switch program[state] {
-        case .match: if at == text.count { return true }
-        case .scalar(let scalar):
-          if at < text.count, text[at] == scalar { try add(state + 1, start: start, at + 1, text, &next, &meter) }
-        case .set(let set):
-          if at < text.count, sets[set].contains(text[at]) {
-            try add(state + 1, start: start, at + 1, text, &next, &meter)
-          }
-        default: break
-        }
-      }
-      if at >= text.count || next.isEmpty { return false }
-      swap(&current, &next)
-      next.removeAll()
-      at += 1
-    }
-  }
-
-  fileprivate func holds(_ assertion: Assertion, _ at: Int, _ text: [UInt32]) -> Bool {
-    let before = at > 0 && Regex.isWord(text[at - 1])
-    let after = at < text.count && Regex.isWord(text[at])
-    switch assertion {
-    case .textStart: return at == 0
-    case .textEnd: return at == text.count
-    case .lineStart: return at == 0 || (newlineSensitive && text[at - 1] == 10)
-    case .lineEnd: return at == text.count || (newlineSensitive && text[at] == 10)
-    case .wordStart: return !before && after
-    case .wordEnd: return before && !after
-    case .wordBoundary: return before != after
-    case .notWordBoundary: return before == after
-    }
-  }
-
-  /// A set of states with the earliest start that reached each, in order of arrival.
-  private struct StateList {
-    private var entries: [(state: Int, start: Int)] = []
-    private var position: [Int32]
-    init(_ size: Int) { position = [Int32](repeating: -1, count: size) }
-    var isEmpty: Bool { entries.isEmpty }
-    var count: Int { entries.count }
-    subscript(_ index: Int) -> (state: Int, start: Int) { entries[index] }
-    mutating func insert(_ state: Int, _ start: Int) -> Bool {
-      let known = Int(position[state])
-      if known >= 0 {
-        // A state that a later start reached first is taken over, and what follows from it is walked again.
-        guard start < entries[known].start else { return false }
-        entries[known].start = start
-        return true
-      }
-      position[state] = Int32(entries.count)
-      entries.append((state, start))
-      return true
-    }
-    mutating func removeAll() {
-      for entry in entries { position[entry.state] = -1 }
-      entries.removeAll(keepingCapacity: true)
-    }
-  }
-
-  /// Finds matches of expressions with references: depth first in order of preference.
-  private struct Backtracker {
-    let regex: Regex
-    let text: [UInt32]
-    let start: Int
-    var bounds: [Int]
-    var steps = 0
-    var best: [Int]? = nil
-
-    init(_ regex: Regex, _ text: [UInt32], start: Int) {
-      self.regex = regex
-      self.text = text
-      self.start = start
-      bounds = [Int](repeating: -1, count: 2 * (regex.groupCount + 1) + regex.markCount)
-    }
-
-    enum Task {
-      case visit(Int, Int)
-      case restore(Int, Int)
-    }
-
-    mutating func run(_ meter: inout StopMeter) throws(SQLError) -> [Int]? {
-      var stack: [Task] = [.visit(0, start)]
-      while let task = stack.popLast() {
-        switch task {
-        case .restore(let slot, let value): bounds[slot] = value
-        case .visit(let firstState, let firstAt):
-          var (state, at) = (firstState, firstAt)
-          walk: while true {
-            steps += 1
-            try meter.spend()
-            guard steps < Regex.stepLimit else { throw Regex.tooComplex() }
-            switch regex.program[state] {
-            case .scalar(let scalar):
-              guard at < text.count, text[at] == scalar else { break walk }
-              (state, at) = (state + 1, at + 1)
-            case .set(let set):
-              guard at < text.count, regex.sets[set].contains(text[at]) else { break walk }
-              (state, at) = (state + 1, at + 1)
-            case .jump(let target): state = target
-            case .again(let target, let mark): state = at > bounds[mark] ? target : state + 1
-            case .split(let first, let second):
-              stack.append(.visit(second, at))
-              state = first
-            case .save(let slot):
-              stack.append(.restore(slot, bounds[slot]))
-              bounds[slot] = at
-              state += 1
-            case .assertion(let assertion):
-              guard regex.holds(assertion, at, text) else { break walk }
-              state += 1
-            case .look(let index, let ahead, let negated):
-              guard try regex.looks[index].looksLike(text, at, ahead: ahead, &meter) != negated else { break walk }
-              state += 1
-            case .reference(let index):
-              let (low, high) = (bounds[2 * index], bounds[2 * index + 1])
-              guard low >= 0, high >= low, at + high - low <= text.count else { break walk }
-              try meter.spend(high - low)
-              for offset in 0..<high - low {
-                let (x, y) = (text[low + offset], text[at + offset])
-                guard x == y || (regex.foldsCase && Regex.caseVariants(x).contains(y)) else { break walk }
-              }
-              at += high - low
-              state += 1
-            case .match:
-              var found = Array(bounds.prefix(2 * (regex.groupCount + 1)))
-              found[0] = start
-              found[1] = at
-              if best == nil || (regex.prefersShortest ? at < best![1] : at > best![1]) {
-                best = found
-              }
-              break walk
-            }
-          }
-        }
-      }
-      return best
+    let (start, end) = backwards ? (range.upperBound, range.lowerBound) : (range.lowerBound, range.upperBound)
+    if try automaton(for: range.count)?.run(
+      self, backwards ? .backwards : .forwards, text, from: start, to: end, &meter, found) == nil
+    {
+      try simulate(text, range, backwards: backwards, &meter, found)
     }
   }
 }

@@ -101,7 +101,7 @@ final class RegexCaptures: Sendable {
 
   /// The bounds of the match and of each group, -1 where a group took no part.
   func find(
-    _ text: [UInt32], _ range: Range<Int>, groups: Int, _ meter: inout StopMeter
+    _ text: Bytes, _ range: Range<Int>, groups: Int, _ meter: inout StopMeter
   ) throws(SQLError) -> [Int] {
     var bounds = Array(repeating: -1, count: 2 * groups + 2)
     (bounds[0], bounds[1]) = (range.lowerBound, range.upperBound)
@@ -110,7 +110,7 @@ final class RegexCaptures: Sendable {
   }
 
   private func divide(
-    _ piece: Piece, _ text: [UInt32], _ range: Range<Int>, _ bounds: inout [Int], _ meter: inout StopMeter
+    _ piece: Piece, _ text: Bytes, _ range: Range<Int>, _ bounds: inout [Int], _ meter: inout StopMeter
   ) throws(SQLError) {
     switch piece {
     case .plain: return
@@ -167,7 +167,7 @@ final class RegexCaptures: Sendable {
   }
 
   private func matches(
-    _ automaton: Regex, _ text: [UInt32], _ range: Range<Int>, _ meter: inout StopMeter
+    _ automaton: Regex, _ text: Bytes, _ range: Range<Int>, _ meter: inout StopMeter
   ) throws(SQLError) -> Bool {
     var reachesEnd = false
     try automaton.reach(text, range, backwards: false, &meter) { place in
@@ -179,7 +179,7 @@ final class RegexCaptures: Sendable {
 
   /// For each place of `range` whether `rest`, which reads backwards, matches from there to the end.
   private func beginnings(
-    _ rest: Regex, _ text: [UInt32], _ range: Range<Int>, _ meter: inout StopMeter
+    _ rest: Regex, _ text: Bytes, _ range: Range<Int>, _ meter: inout StopMeter
   ) throws(SQLError) -> [Bool] {
     var table = [Bool](repeating: false, count: range.count + 1)
     try rest.reach(text, range, backwards: true, &meter) { place in
@@ -191,7 +191,7 @@ final class RegexCaptures: Sendable {
 
   /// Where `first` ends so that what follows can begin.
   private func place(
-    _ first: Regex, _ text: [UInt32], _ range: Range<Int>, before others: ArraySlice<Bool>, shortest: Bool,
+    _ first: Regex, _ text: Bytes, _ range: Range<Int>, before others: ArraySlice<Bool>, shortest: Bool,
     mayBeEmpty: Bool = true, _ meter: inout StopMeter
   ) throws(SQLError) -> Int? {
     var result: Int?

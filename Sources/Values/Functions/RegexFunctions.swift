@@ -15,7 +15,7 @@ extension FunctionRegistry {
           var flags = RegexFlags()
           flags.ignoreCase = folds
           let regex = try RegexCache.regex(a[1].bytes, flags)
-          return Value(try regex.matches(RegexFunctions.scalars(a[0].bytes)) != negated)
+          return Value(try regex.matches(a[0].bytes) != negated)
         }
       }
     }
@@ -42,7 +42,7 @@ extension FunctionRegistry {
       }
       scalar("regexp_match", types, TypeID(1009)) { (a, c) throws(SQLError) in
         let search = try RegexFunctions.Search(a[0].bytes, a[1].bytes, try flags(a, "regexp_match"))
-        guard let match = try search.find() else { return .null }
+        guard let match = try search.find(withGroups: true) else { return .null }
         return try search.groups(match, c.arena)
       }
       add(
@@ -51,8 +51,9 @@ extension FunctionRegistry {
           let flags = hasFlags ? try RegexFlags(a[2].string) : RegexFlags()
           let search = try RegexFunctions.Search(c.stateArena.copy(a[0].bytes), a[1].bytes, flags)
           var rows: [[Value]] = []
-          for match in try search.all(limit: flags.isGlobal ? Int.max : 1) {
+          try search.forEach(withGroups: true) { (match) throws(SQLError) in
             rows.append([try search.groups(match, c.stateArena)])
+            return flags.isGlobal
           }
           return RowsIterator(rows)
         })
@@ -61,11 +62,11 @@ extension FunctionRegistry {
           (a, c) throws(SQLError) in
           let flags = try flags(a, "regexp_split_to_table")
           let search = try RegexFunctions.Search(c.stateArena.copy(a[0].bytes), a[1].bytes, flags)
-          return RowsIterator(try search.split().map { [Value($0)] })
+          return ValuesIterator(try search.split())
         })
       scalar("regexp_split_to_array", types, TypeID(1009)) { (a, c) throws(SQLError) in
         let search = try RegexFunctions.Search(a[0].bytes, a[1].bytes, try flags(a, "regexp_split_to_array"))
-        return try ArrayBuilder.make(try search.split().map { Value($0) }, element: .text, c.arena)
+        return try ArrayBuilder.make(try search.split(), element: .text, c.arena)
       }
       scalar("regexp_like", types, .bool) { (a, c) throws(SQLError) in
         let search = try RegexFunctions.Search(a[0].bytes, a[1].bytes, try flags(a, "regexp_like"))
@@ -77,7 +78,12 @@ extension FunctionRegistry {
       let start = try RegexFunctions.start(a[2].int)
       let search = try RegexFunctions.Search(
         a[0].bytes, a[1].bytes, try RegexFunctions.flags(a[3], of: "regexp_count"))
-      return Value(try search.all(limit: Int.max, from: start).count)
+      var count = 0
+      try search.forEach(from: start, withGroups: false) { _ in
+        count += 1
+        return true
+      }
+      return Value(count)
     }
     scalar(
       "regexp_substr", [.text, .text, .int4, .int4, .text, .int4], .text,
@@ -88,7 +94,7 @@ extension FunctionRegistry {
       let group = try RegexFunctions.number("subexpr", a[5], 0...)
       let search = try RegexFunctions.Search(
         a[0].bytes, a[1].bytes, try RegexFunctions.flags(a[4], of: "regexp_substr"))
-      return try search.find(n, from: start)?.group(search.numbered(group)).map { Value(search.bytes($0)) } ?? .null
+      return try search.find(n, from: start, group: group).map { Value(search.bytes($0)) } ?? .null
     }
     scalar(
       "regexp_instr", [.text, .text, .int4, .int4, .int4, .text, .int4], .int4,
@@ -100,8 +106,8 @@ extension FunctionRegistry {
       let group = try RegexFunctions.number("subexpr", a[6], 0...)
       let search = try RegexFunctions.Search(
         a[0].bytes, a[1].bytes, try RegexFunctions.flags(a[5], of: "regexp_instr"))
-      guard let range = try search.find(n, from: start)?.group(search.numbered(group)) else { return Value(0) }
-      return Value((wantsEnd ? range.upperBound : range.lowerBound) + 1)
+      guard let range = try search.find(n, from: start, group: group) else { return Value(0) }
+      return Value(TextScan.characterCount(a[0].bytes.prefix(wantsEnd ? range.upperBound : range.lowerBound)) + 1)
     }
     // substring(text FROM pattern FOR escape): the standard's regular expression.
     scalar("substring", [.text, .text, .text], .text) { (a, c) throws(SQLError) in
@@ -131,26 +137,6 @@ extension FunctionRegistry {
 }
 
 enum RegexFunctions {
-  static func scalars(_ bytes: Bytes) -> [UInt32] {
-    var result: [UInt32] = []
-    result.reserveCapacity(bytes.count)
-    var at = 0
-    while at < bytes.count {
-      let lead = bytes[at]
-      if lead < 0x80 {
-        result.append(UInt32(lead))
-        at += 1
-        continue
-      }
-      let length = min(TextScan.characterLength(lead), bytes.count - at)
-      var value = UInt32(lead) & (length == 2 ? 0x1f : length == 3 ? 0x0f : 0x07)
-      for offset in 1..<max(length, 1) { value = value << 6 | UInt32(bytes[at + offset] & 0x3f) }
-      result.append(value)
-      at += max(length, 1)
-    }
-    return result
-  }
-
   /// The argument `name`, which must lie within `range`.
   static func number(_ name: String, _ value: Value, _ range: some RangeExpression<Int64>) throws(SQLError) -> Int {
     guard range.contains(value.int) else {
@@ -176,72 +162,44 @@ enum RegexFunctions {
   struct Search {
     private let source: Bytes
     private let regex: Regex
-    private let text: [UInt32]
-    /// Where each character begins, and the end; empty where every character is a byte.
-    private let offsets: [Int32]
 
     init(_ source: Bytes, _ pattern: Bytes, _ flags: RegexFlags) throws(SQLError) {
       self.source = source
-      var plain = flags
-      plain.isGlobal = false
-      // A character takes four bytes, and four more for its place where some take more than one.
-      try StatementMemory.require(8 * source.count)
-      text = RegexFunctions.scalars(source)
-      regex = try RegexCache.regex(pattern, plain)
-      guard text.count < source.count else {
-        offsets = []
-        return
-      }
-      var offsets: [Int32] = []
-      offsets.reserveCapacity(text.count + 1)
-      var at = 0
-      while at < source.count {
-        offsets.append(Int32(at))
-        at += TextScan.characterLength(source[at])
-      }
-      offsets.append(Int32(source.count))
-      self.offsets = offsets
+      regex = try RegexCache.regex(pattern, flags)
     }
 
     var groupCount: Int { regex.groupCount }
-    private var count: Int { text.count }
-    /// The group that a caller means by a number: without any, the first is the whole match.
-    func numbered(_ group: Int) -> Int { groupCount == 0 && group == 1 ? 0 : group }
 
-    func bytes(_ range: Range<Int>) -> Bytes {
-      if offsets.isEmpty { return source[range] }
-      return source[Int(offsets[range.lowerBound])..<Int(offsets[range.upperBound])]
-    }
-    /// What stands behind the last match.
-    func rest(_ from: Int) -> Bytes { bytes(from..<count) }
+    func bytes(_ range: Range<Int>) -> Bytes { source[range] }
 
-    func matches() throws(SQLError) -> Bool { try regex.matches(text) }
+    func matches() throws(SQLError) -> Bool { try regex.matches(source) }
 
-    /// The `n`th match, from 1, of those that begin at `from` or behind it.
-    func find(_ n: Int = 1, from: Int = 0) throws(SQLError) -> Regex.Match? {
-      var at = from
-      for _ in 1..<n {
-        guard let match = try regex.find(text, from: at) else { return nil }
-        at = Search.next(match)
-      }
-      return try regex.find(text, from: at)
-    }
-
-    /// Where the next match may begin.
-    private static func next(_ match: Regex.Match) -> Int {
-      match.range.isEmpty ? match.range.upperBound + 1 : match.range.upperBound
-    }
-
-    func all(limit: Int, from: Int = 0) throws(SQLError) -> [Regex.Match] {
-      var found: [Regex.Match] = []
-      var at = from
+    /// Tells the matches that begin at character `from` or behind it, as long as `body` says true.
+    func forEach(from: Int = 0, withGroups: Bool, _ body: (Regex.Match) throws(SQLError) -> Bool) throws(SQLError) {
+      guard from == 0 || from <= TextScan.characterCount(source) else { return }
+      var at = TextScan.byteOffset(ofCharacter: from, in: source)
       var meter = StopMeter()
-      while found.count < limit, let match = try regex.find(text, from: at) {
+      while let match = try regex.find(source, from: at, withGroups: withGroups, &meter), try body(match) {
         try meter.spend(64)
-        found.append(match)
-        at = Search.next(match)
+        at = match.range.upperBound
+        if match.range.isEmpty { at = at < source.count ? source.scalar(at: at).next : at + 1 }
+      }
+    }
+
+    /// The `n`th match, from 1.
+    func find(_ n: Int = 1, from: Int = 0, withGroups: Bool) throws(SQLError) -> Regex.Match? {
+      var (left, found) = (n, Regex.Match?.none)
+      try forEach(from: from, withGroups: withGroups) { match in
+        left -= 1
+        if left == 0 { found = match }
+        return left > 0
       }
       return found
+    }
+
+    /// A group of the `n`th match. Without any, the first is the whole match.
+    func find(_ n: Int = 1, from: Int = 0, group: Int) throws(SQLError) -> Range<Int>? {
+      try find(n, from: from, withGroups: group > 0)?.group(groupCount == 0 && group == 1 ? 0 : group)
     }
 
     func groups(_ match: Regex.Match, _ arena: Arena) throws(SQLError) -> Value {
@@ -254,19 +212,21 @@ enum RegexFunctions {
       return try ArrayBuilder.make(values, element: .text, arena)
     }
 
-    func split() throws(SQLError) -> [Bytes] {
-      var parts: [Bytes] = []
+    func split() throws(SQLError) -> [Value] {
+      var parts: [Value] = []
+      parts.reserveCapacity(16)
       var at = 0
       var lastEnd = 0
-      for match in try all(limit: Int.max) {
+      try forEach(withGroups: false) { match in
         // An empty match splits between characters, but neither at the ends nor right behind another match.
-        let splits = match.range.lowerBound < count && match.range.upperBound > lastEnd
+        if match.range.lowerBound < source.count, match.range.upperBound > lastEnd {
+          parts.append(Value(source[at..<match.range.lowerBound]))
+          at = match.range.upperBound
+        }
         lastEnd = match.range.upperBound
-        guard splits else { continue }
-        parts.append(bytes(at..<match.range.lowerBound))
-        at = match.range.upperBound
+        return true
       }
-      parts.append(rest(at))
+      parts.append(Value(source.dropFirst(at)))
       return parts
     }
   }
@@ -274,7 +234,7 @@ enum RegexFunctions {
   /// substring(text FROM pattern): the first group, or the match where there is none.
   static func substring(_ text: Bytes, _ pattern: Bytes, _ context: EvaluationContext) throws(SQLError) -> Value {
     let search = try Search(text, pattern, RegexFlags())
-    return try search.find()?.group(min(1, search.groupCount)).map { Value(search.bytes($0)) } ?? .null
+    return try search.find(group: 1).map { Value(search.bytes($0)) } ?? .null
   }
 
   /// Replaces the nth match (0: all): \1…\9 are groups, \& the whole match, \\ a backslash.
@@ -284,13 +244,17 @@ enum RegexFunctions {
     let search = try Search(a[0].bytes, a[1].bytes, flags)
     var buffer = ByteBuffer(capacity: a[0].bytes.count + 16)
     var at = 0
-    let matches = try search.all(limit: nth == 0 ? Int.max : nth, from: from)
-    for (index, match) in matches.enumerated() where nth == 0 || index + 1 == nth {
+    var count = 0
+    let withGroups = a[2].bytes.firstIndex(of: 0x5c as UInt8) != nil
+    try search.forEach(from: from, withGroups: withGroups) { (match) throws(SQLError) in
+      count += 1
+      guard count >= nth else { return true }
       buffer.append(search.bytes(at..<match.range.lowerBound))
       try fill(a[2].bytes, match, search, into: &buffer)
       at = match.range.upperBound
+      return nth == 0
     }
-    buffer.append(search.rest(at))
+    buffer.append(a[0].bytes.dropFirst(at))
     return Value(buffer.copied(into: context.arena))
   }
 

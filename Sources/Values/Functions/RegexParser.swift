@@ -1,5 +1,4 @@
 internal import Platform
-internal import Synchronization
 internal import Syntax
 
 // The syntax of regular expressions (see `Regex.swift`), and the cache of compiled ones.
@@ -14,6 +13,11 @@ struct RegexFlags: Hashable, Sendable {
   var isLiteral = false
   var isGlobal = false
 
+  /// Those that make a difference to the program.
+  var bits: UInt8 {
+    (ignoreCase ? 1 : 0) | (newlineStops ? 2 : 0) | (newlineAnchors ? 4 : 0) | (expanded ? 8 : 0) | (isLiteral ? 16 : 0)
+  }
+
   static func invalid(_ letter: Character) -> SQLError {
     SQLError(.invalidParameterValue, "invalid regular expression option: \"\(letter)\"")
   }
@@ -24,12 +28,12 @@ struct RegexFlags: Hashable, Sendable {
     for letter in text.unicodeScalars where !RegexFlags.letters.contains(letter) {
       throw RegexFlags.invalid(Character(letter))
     }
-    for letter in text { try apply(letter) }
+    for letter in text.unicodeScalars { try apply(letter) }
   }
 
-  private static let letters = Set("gicnmspwxtqeb".unicodeScalars)
+  private static let letters = Array("gicnmspwxtqeb".unicodeScalars)
 
-  mutating func apply(_ letter: Character) throws(SQLError) {
+  mutating func apply(_ letter: UnicodeScalar) throws(SQLError) {
     switch letter {
     case "g": isGlobal = true
     case "i": ignoreCase = true
@@ -45,7 +49,7 @@ struct RegexFlags: Hashable, Sendable {
       throw SQLError(
         .featureNotSupported, "regular expression option \"\(letter)\" is not supported",
         hint: "Expressions are always advanced ones.")
-    default: throw RegexFlags.invalid(letter)
+    default: throw RegexFlags.invalid(Character(letter))
     }
   }
 }
@@ -69,8 +73,12 @@ struct RegexParser {
   private var current: UInt32? { at < pattern.count ? pattern[at] : nil }
   private func isAt(_ character: Character) -> Bool { current == character.unicodeScalars.first!.value }
   private func hasPrefix(_ text: String) -> Bool {
-    let wanted = text.unicodeScalars.map(\.value)
-    return at + wanted.count <= pattern.count && Array(pattern[at..<at + wanted.count]) == wanted
+    var place = at
+    for scalar in text.unicodeScalars {
+      guard place < pattern.count, pattern[place] == scalar.value else { return false }
+      place += 1
+    }
+    return true
   }
   private mutating func take(_ text: String) -> Bool {
     guard hasPrefix(text) else { return false }
@@ -86,7 +94,7 @@ struct RegexParser {
     {
       at += 2
       while let scalar = current.flatMap(UnicodeScalar.init), scalar != ")" {
-        try flags.apply(Character(scalar))
+        try flags.apply(scalar)
         at += 1
       }
       guard take(")") else { throw Regex.invalid("parentheses () not balanced") }
@@ -385,31 +393,13 @@ struct RegexParser {
 
 /// Compiled expressions by pattern and flags, shared by all sessions.
 enum RegexCache {
-  private struct Key: Hashable {
-    /// Bytes: `String`s that write an accent differently are equal.
-    let pattern: [UInt8]
-    let flags: RegexFlags
-  }
-  private struct Store {
-    var known: [Key: Regex] = [:]
-    var size = 0
-  }
-  private static let store = Mutex(Store())
-  /// In instructions and bytes of the patterns: some tens of megabytes.
-  private static let limit = 1 << 20
+  /// In instructions and bytes of the patterns. Each group has programs of its own for what stands behind it.
+  private static let known = PatternCache<Regex>(limit: 1 << 18) { $0.program.count * ($0.groupCount + 1) }
 
   static func regex(_ pattern: Bytes, _ flags: RegexFlags) throws(SQLError) -> Regex {
-    let key = Key(pattern: pattern.array, flags: flags)
-    if let known = store.withLock({ $0.known[key] }) { return known }
-    let made = try Regex(pattern.string, flags: flags)
-    // An empty expression counts as well: there may be very many.
-    // Each group has automata of its own for what stands behind it.
-    let size = made.program.count * (made.groupCount + 1) + pattern.count + 64
-    guard size <= limit / 4 else { return made }
-    store.withLock { store in
-      if store.size + size > limit { store = Store() }
-      if store.known.updateValue(made, forKey: key) == nil { store.size += size }
+    if RegexAutomaton.takeCrowding() { known.removeAll() }
+    return try known.value(pattern, options: flags.bits) { () throws(SQLError) in
+      try Regex(pattern.string, flags: flags)
     }
-    return made
   }
 }
