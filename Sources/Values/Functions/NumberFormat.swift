@@ -6,7 +6,7 @@ extension FunctionRegistry {
   mutating func addFormatting() {
     for type in [TypeID.int4, .int8, .numeric, .float4, .float8] {
       scalar("to_char", [type, .text], .text) { (a, c) throws(SQLError) in
-        let template = try NumberTemplate(a[1].bytes)
+        let template = try NumberTemplate.of(a[1].bytes)
         let writer: NumberWriter
         switch type {
         case .numeric: writer = try NumberWriter(template, a[0], c.arena)
@@ -18,7 +18,7 @@ extension FunctionRegistry {
     }
     for type in [TypeID.date, .timestamp, .timestamptz, .time] {
       scalar("to_char", [type, .text], .text, .stable) { (a, c) throws(SQLError) in
-        a[1].bytes.isEmpty ? .null : try FormatFunctions.text(a[0].int, type, a[1].string, &c)
+        a[1].bytes.isEmpty ? .null : try FormatFunctions.text(a[0].int, type, a[1].bytes, &c)
       }
     }
     scalar("to_char", [.interval, .text], .text) { (a, c) throws(SQLError) in
@@ -30,26 +30,26 @@ extension FunctionRegistry {
       f.minute = Int(i.microseconds / 60_000_000 % 60)
       f.second = Int(i.microseconds / 1_000_000 % 60)
       f.micro = Int(i.microseconds % 1_000_000)
-      return Value(c.arena.copy(try DateTimeTemplate.format(a[1].string, f)))
+      return try DateTimeTemplate.of(a[1].bytes).format(f, c.arena)
     }
     scalar("to_date", [.text, .text], .date, .stable) { (a, _) throws(SQLError) in
-      Value(Calendar.split(try DateTimeInput.read(a[0].string, a[1].string).local).day)
+      Value(Calendar.split(try DateTimeInput.read(a[0].bytes, try .of(a[1].bytes)).local).day)
     }
     scalar("to_timestamp", [.text, .text], .timestamptz, .stable) { (a, c) throws(SQLError) in
-      let (local, offset) = try DateTimeInput.read(a[0].string, a[1].string)
+      let (local, offset) = try DateTimeInput.read(a[0].bytes, try .of(a[1].bytes))
       let zone = offset.map { TimeZone.fixed($0) } ?? c.format.timeZone
       return Value(try DateTimeFunctions.inRange(zone.instant(ofLocal: local)))
     }
     scalar("to_number", [.text, .text], .numeric, .stable) { (a, c) throws(SQLError) in
       if a[1].bytes.isEmpty { return .null }
-      return try NumberReader.read(a[0].bytes, try NumberTemplate(a[1].bytes), c.arena)
+      return try NumberReader.read(a[0].bytes, try NumberTemplate.of(a[1].bytes), c.arena)
     }
   }
 }
 
 enum FormatFunctions {
   static func text(
-    _ value: Int64, _ type: TypeID, _ template: String, _ context: inout EvaluationContext
+    _ value: Int64, _ type: TypeID, _ template: Bytes, _ context: inout EvaluationContext
   ) throws(SQLError) -> Value {
     var f = DateTimeTemplate.Fields()
     var local = value
@@ -61,7 +61,7 @@ enum FormatFunctions {
     }
     if type == .timestamptz {
       let zone = context.format.timeZone
-      f.zone = (zone.abbreviation(at: value), zone.offset(at: value))
+      f.zone = (zone, value)
       local = DateTime.local(value, zone)
     }
     let (day, time) = type == .time ? (0, value) : Calendar.split(local)
@@ -71,6 +71,6 @@ enum FormatFunctions {
     f.minute = Int(time / 60_000_000 % 60)
     f.second = Int(time / 1_000_000 % 60)
     f.micro = Int(time % 1_000_000)
-    return Value(context.arena.copy(try DateTimeTemplate.format(template, f)))
+    return try DateTimeTemplate.of(template).format(f, context.arena)
   }
 }

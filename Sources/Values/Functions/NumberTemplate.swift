@@ -4,7 +4,8 @@ internal import Syntax
 // Templates of numbers, as to_char and to_number take them: 9 0 . D , G FM S MI PL SG PR L RN TH V EEEE, text in quotes,
 // and any other character for itself. Keywords are written in capitals or in small letters throughout.
 
-struct NumberTemplate {
+/// `@unchecked Sendable`: nothing changes once it is made.
+final class NumberTemplate: @unchecked Sendable {
   enum Item: Equatable {
     case digit(isZero: Bool)
     case point
@@ -54,7 +55,13 @@ struct NumberTemplate {
     SQLError(.syntaxError, message, detail: detail)
   }
 
-  init(_ text: Bytes) throws(SQLError) {
+  private static let known = PatternCache<NumberTemplate>()
+
+  static func of(_ text: Bytes) throws(SQLError) -> NumberTemplate {
+    try known.value(text) { () throws(SQLError) in try NumberTemplate(text) }
+  }
+
+  private init(_ text: Bytes) throws(SQLError) {
     var at = 0
     var literal: [UInt8] = []
     var meter = StopMeter()
@@ -93,7 +100,7 @@ struct NumberTemplate {
     return nil
   }
 
-  private mutating func add(_ keyword: Keyword, _ isLower: Bool) throws(SQLError) {
+  private func add(_ keyword: Keyword, _ isLower: Bool) throws(SQLError) {
     guard !isExponential || keyword == .exponent else {
       throw Self.syntax("\"EEEE\" must be the last pattern used")
     }
@@ -120,7 +127,7 @@ struct NumberTemplate {
     }
   }
 
-  private mutating func addDigit(isZero: Bool) throws(SQLError) {
+  private func addDigit(isZero: Bool) throws(SQLError) {
     guard !hasBrackets else { throw Self.syntax("\"\(isZero ? 0 : 9)\" must be ahead of \"PR\"") }
     if isZero, firstZero == nil, !hasPoint { firstZero = whole }
     if isShifted, !isZero { shift += 1 } else if hasPoint { decimals += 1 } else { whole += 1 }
@@ -128,7 +135,7 @@ struct NumberTemplate {
     items.append(.digit(isZero: isZero))
   }
 
-  private mutating func addExponent() throws(SQLError) {
+  private func addExponent() throws(SQLError) {
     guard !isExponential else { throw Self.syntax("cannot use \"EEEE\" twice") }
     guard !isTight, anchor == nil, !hasBrackets, !hasMinus, !hasPlus, !isRoman, !isShifted else {
       throw Self.syntax(
@@ -138,7 +145,7 @@ struct NumberTemplate {
     isExponential = true
   }
 
-  private mutating func addSign(_ keyword: Keyword) throws(SQLError) {
+  private func addSign(_ keyword: Keyword) throws(SQLError) {
     let name = keyword.rawValue
     if keyword == .sign {
       guard anchor == nil else { throw Self.syntax("cannot use \"S\" twice") }

@@ -9,7 +9,7 @@ internal import Syntax
 // decimals.
 
 struct NumberWriter {
-  private var template: NumberTemplate
+  private let template: NumberTemplate
   private let number: [UInt8]
   private let isNegative: Bool
   private let decimals: Int
@@ -78,9 +78,21 @@ struct NumberWriter {
       self.init(template, text: text, decimals: template.decimals)
       return
     }
-    let whole = NumberWriter.printed(abs(shifted), 0, "%.*f").utf8.count
+    let whole = NumberWriter.fixed(abs(shifted), 0).utf8.count
     let decimals = max(0, min(template.decimals, digits - whole))
-    self.init(template, text: NumberWriter.printed(shifted, decimals, "%.*f"), decimals: decimals)
+    self.init(template, text: NumberWriter.fixed(shifted, decimals), decimals: decimals)
+  }
+
+  /// As printf's %.*f.
+  private static func fixed(_ value: Double, _ decimals: Int) -> String {
+    guard decimals <= 18, let scaled = FloatText.scaled(abs(value), decimals), let mantissa = Int64(exactly: scaled)
+    else {
+      return printed(value, decimals, "%.*f")
+    }
+    var buffer = ByteBuffer(capacity: 32)
+    if value.sign == .minus { buffer.append(UInt8(ascii: "-")) }
+    NumericText.write(Value(mantissa: mantissa, scale: decimals), into: &buffer)
+    return buffer.string
   }
 
   private static func printed(_ value: Double, _ decimals: Int, _ format: String) -> String {
@@ -109,7 +121,7 @@ struct NumberWriter {
     mantissa.displayScale = decimals
     var buffer = ByteBuffer()
     NumericText.write(mantissa, into: &buffer)
-    return buffer.string + "e" + (exponent < 0 ? "-" : "+") + DateTimeTemplate.padded(abs(exponent), 2, true)
+    return buffer.string + "e" + (exponent < 0 ? "-" : "+") + (abs(exponent) < 10 ? "0" : "") + String(abs(exponent))
   }
 
   private static func roman(_ number: Int) -> String {
@@ -135,8 +147,9 @@ struct NumberWriter {
     self.template = template
     self.decimals = template.isRoman ? 0 : decimals
     whole = template.isRoman ? 0 : template.whole + template.shift
-    isNegative = !template.isRoman && text.hasPrefix("-")
-    var number = Array((isNegative ? text.dropFirst() : text[...]).utf8)
+    isNegative = !template.isRoman && text.utf8.first == UInt8(ascii: "-")
+    var number = Array(text.utf8)
+    if isNegative { number.removeFirst() }
     let length = number.firstIndex(of: UInt8(ascii: ".")) ?? number.count
     let isPlain = !template.isRoman && !template.isExponential
     if isPlain, length > whole {
@@ -166,6 +179,7 @@ struct NumberWriter {
   func text() throws(SQLError) -> [UInt8] {
     if template.isExponential { return exponential() }
     var copy = self
+    copy.output.reserveCapacity(template.items.count + 8)
     for item in template.items {
       try copy.add(item)
       if copy.isOver { break }
@@ -183,15 +197,14 @@ struct NumberWriter {
   }
 
   private mutating func add(_ item: NumberTemplate.Item) throws(SQLError) {
-    let blank: [UInt8] = template.isTight ? [] : [32]
     switch item {
     case .digit(let isZero): if !template.isRoman { addPlace(isZero: isZero) }
     case .point: if !template.isRoman { addPlace(isZero: false) }
-    case .group: output += hasDigit ? [UInt8(ascii: ",")] : blank
+    case .group: add(",", if: hasDigit)
     case .currency: output.append(32)
     case .literal(let text): output += text
-    case .minus: output += isNegative ? [UInt8(ascii: "-")] : blank
-    case .plus: output += isNegative ? blank : [UInt8(ascii: "+")]
+    case .minus: add("-", if: isNegative)
+    case .plus: add("+", if: !isNegative)
     case .plusMinus: output.append(UInt8(ascii: isNegative ? "-" : "+"))
     case .roman(let isLower):
       if !template.isTight { output += Array(repeating: 32, count: max(0, 15 - number.count)) }
@@ -200,13 +213,17 @@ struct NumberWriter {
     }
   }
 
+  private mutating func add(_ mark: UnicodeScalar, if isShown: Bool) {
+    if isShown { output.append(UInt8(ascii: mark)) } else if !template.isTight { output.append(32) }
+  }
+
   private mutating func addOrdinal(_ isLower: Bool) throws(SQLError) {
     guard !template.isRoman, number.first != UInt8(ascii: "#"), !isNegative, !template.hasPoint else { return }
     guard let last = number.last, TextScan.isDigit(last) else {
       throw SQLError(.invalidText, "\"\(String(decoding: number, as: UTF8.self))\" is not a number")
     }
     let tens = number.count > 1 ? Int(number[number.count - 2]) - 48 : 0
-    output += Array(DateTimeTemplate.ordinal(tens * 10 + Int(last) - 48, isLower ? "th" : "TH").utf8)
+    output += Array(DateTimeTemplate.ordinal(tens * 10 + Int(last) - 48, isLower ? .lower : .upper).utf8)
   }
 
   /// Whether the number's zero before its point is left out: `.1`.

@@ -22,15 +22,16 @@ package struct JSONMoment: Sendable {
   }()
 
   /// - Throws: invalid_datetime_format (22007), datetime errors, 22031 if no form fits.
-  static func parse(_ text: String, template: String?) throws(SQLError) -> JSONMoment {
+  static func parse(_ text: Bytes, template: String?) throws(SQLError) -> JSONMoment {
     if let template { return try read(text, template) }
     for form in forms { if let moment = try? read(text, form) { return moment } }
     throw SQLError(
-      SQLState(rawValue: "22031"), "datetime format is not recognized: \"\(text)\"",
+      SQLState(rawValue: "22031"), "datetime format is not recognized: \"\(text.string)\"",
       hint: "Use a datetime template argument to specify the input data format.")
   }
 
-  private static func read(_ text: String, _ template: String) throws(SQLError) -> JSONMoment {
+  private static func read(_ text: Bytes, _ form: String) throws(SQLError) -> JSONMoment {
+    let template = try Bytes.with(form) { (bytes) throws(SQLError) in try DateTimeTemplate.of(bytes) }
     let (isDated, isTimed, isZoned) = try DateTimeInput.fields(of: template)
     func failure(_ message: String) -> SQLError { SQLError(.datetimeFormat, message) }
     let (local, offset) = try DateTimeInput.read(text, template, isStandard: true)
