@@ -191,8 +191,8 @@ extension FunctionRegistry {
     add(CastEntry(source: .json, target: .jsonb, context: .assignment, method: .viaText))
     relabel(.jsonb, .json, .assignment)
     cast(.jsonb, .bool, .explicit) { (a, _) throws(SQLError) in
-      guard case .bool(let value) = try JSONText.parse(a[0].bytes) else { throw CastFunctions.badJSON(a[0], "boolean") }
-      return Value(value)
+      guard JSONKind(a[0].bytes) == .boolean else { throw CastFunctions.badJSON(a[0], "boolean") }
+      return Value(a[0].bytes[0] == UInt8(ascii: "t"))
     }
     for target in [TypeID.numeric, .int2, .int4, .int8, .float4, .float8] {
       cast(target: target)
@@ -201,10 +201,10 @@ extension FunctionRegistry {
 
   private mutating func cast(target: TypeID) {
     cast(.jsonb, target, .explicit) { (a, c) throws(SQLError) in
-      guard case .number(let text) = try JSONText.parse(a[0].bytes) else {
+      guard JSONKind(a[0].bytes) == .number else {
         throw CastFunctions.badJSON(a[0], target.info.displayName)
       }
-      let number = try Bytes.with(text) { (bytes) throws(SQLError) in try NumericText.parse(bytes, c.arena) }
+      let number = try NumericText.parse(a[0].bytes, c.arena)
       switch target {
       case .numeric: return number
       case .float4, .float8:
@@ -242,7 +242,7 @@ enum CastFunctions {
   }
 
   static func badJSON(_ value: Value, _ target: String) -> SQLError {
-    let kind = (try? JSONText.parse(value.bytes).typeName) ?? "unknown"
+    let kind = JSONKind(value.bytes).name
     let shown = kind == "number" ? "numeric" : kind
     return SQLError(.invalidParameterValue, "cannot cast jsonb \(shown) to type \(target)")
   }

@@ -6,12 +6,12 @@ extension FunctionRegistry {
   mutating func addJSONBuilders(_ type: TypeID, _ prefix: String, _ isBinary: Bool) {
     func variadicAny(
       _ name: String,
-      _ body: @escaping @Sendable ([(Value, SQLType)], inout ByteBuffer, TextFormat) throws(SQLError) -> Void
+      _ body: @escaping @Sendable (Arguments, [SQLType], inout ByteBuffer, TextFormat) throws(SQLError) -> Void
     ) {
       let specialise: @Sendable ([SQLType]) throws(SQLError) -> ScalarFunction = { (types) throws(SQLError) in
         ScalarFunction(name, types.map(\.id), returns: type, .stable, strict: false) { (a, c) throws(SQLError) in
           var buffer = ByteBuffer()
-          try body((0..<a.count).map { (a[$0], types[$0]) }, &buffer, c.format)
+          try body(a, types, &buffer, c.format)
           return Value(isBinary ? try JSONText.canonical(buffer.bytes, c.arena) : buffer.copied(into: c.arena))
         }
       }
@@ -21,15 +21,15 @@ extension FunctionRegistry {
           name, [], variadic: .any, returns: type, .stable, strict: false, specialise: specialise, body: unused))
       add(ScalarFunction(name, [], returns: type, .stable, strict: false, specialise: specialise, body: unused))
     }
-    variadicAny("\(prefix)_build_array") { (values, buffer, format) throws(SQLError) in
+    variadicAny("\(prefix)_build_array") { (values, types, buffer, format) throws(SQLError) in
       buffer.append(UInt8(ascii: "["))
-      for (index, (value, type)) in values.enumerated() {
+      for index in 0..<values.count {
         if index > 0 { buffer.append(", " as StaticString) }
-        try JSONFunctions.write(value, type.id, format, into: &buffer)
+        try JSONFunctions.write(values[index], types[index].id, format, into: &buffer)
       }
       buffer.append(UInt8(ascii: "]"))
     }
-    variadicAny("\(prefix)_build_object") { (values, buffer, format) throws(SQLError) in
+    variadicAny("\(prefix)_build_object") { (values, types, buffer, format) throws(SQLError) in
       guard values.count % 2 == 0 else {
         throw SQLError(
           .invalidParameterValue, "argument list must have even number of elements",
@@ -37,17 +37,18 @@ extension FunctionRegistry {
       }
       buffer.append(UInt8(ascii: "{"))
       for index in stride(from: 0, to: values.count, by: 2) {
-        let (key, keyType) = values[index]
+        let (key, keyType) = (values[index], types[index].id)
         guard !key.isNull else {
           throw SQLError(.invalidParameterValue, "argument \(index + 1): key must not be null")
         }
-        guard keyType.id.info.element == nil, ![.record, .json, .jsonb].contains(keyType.id) else {
+        guard keyType == .text || keyType.info.element == nil, keyType != .record, keyType != .json, keyType != .jsonb
+        else {
           throw SQLError(.invalidParameterValue, "key value must be scalar, not array, composite, or json")
         }
         if index > 0 { buffer.append(", " as StaticString) }
-        JSONText.writeString(try TypeCodec.string(key, keyType.id, format), into: &buffer)
+        try JSONFunctions.write(string: key, keyType, format, into: &buffer)
         buffer.append(" : " as StaticString)
-        try JSONFunctions.write(values[index + 1].0, values[index + 1].1.id, format, into: &buffer)
+        try JSONFunctions.write(values[index + 1], types[index + 1].id, format, into: &buffer)
       }
       buffer.append(UInt8(ascii: "}"))
     }
@@ -107,12 +108,12 @@ extension FunctionRegistry {
           throw SQLError(SQLState(rawValue: "22004"), "null value not allowed for object key")
         }
         if index > 0 { buffer.append(", " as StaticString) }
-        JSONText.writeString(key.string, into: &buffer)
+        JSONText.writeString(key.bytes, into: &buffer)
         buffer.append(" : " as StaticString)
         if value.isNull {
           buffer.append("null" as StaticString)
         } else {
-          JSONText.writeString(value.string, into: &buffer)
+          JSONText.writeString(value.bytes, into: &buffer)
         }
       }
       buffer.append(UInt8(ascii: "}"))
@@ -158,35 +159,54 @@ extension JSONFunctions {
     switch type {
     case .bool: buffer.append(value.bool ? "true" as StaticString : "false" as StaticString)
     case .json, .jsonb: buffer.append(value.bytes)
+    case .text, .varchar: JSONText.writeString(value.bytes, into: &buffer)
     case .int2, .int4, .int8, .float4, .float8, .numeric:
-      let text = try TypeCodec.string(value, type, format)
+      let start = buffer.count
+      try TypeCodec.format(value, type, into: &buffer, format)
       // NaN and infinities are not JSON numbers.
-      if text.utf8.last.map(TextScan.isDigit) == true {
-        buffer.append(text)
-      } else {
-        JSONText.writeString(text, into: &buffer)
-      }
-    case .date, .timestamp, .timestamptz:
-      // ISO 8601, whatever DateStyle says.
-      var format = format
-      format.dateStyle = .iso
-      var iso = try TypeCodec.string(value, type, format)
-      if type != .date, let space = iso.firstIndex(of: " ") { iso.replaceSubrange(space...space, with: "T") }
-      if type == .timestamptz, DateTime.isInRange(value.int),
-        let sign = iso.lastIndex(where: { $0 == "+" || $0 == "-" }),
-        !iso[sign...].contains(":")
-      {
-        iso.insert(contentsOf: ":00", at: iso.index(sign, offsetBy: 3))
-      }
-      JSONText.writeString(iso, into: &buffer)
+      if TextScan.isDigit(buffer[buffer.count - 1]) { return }
+      buffer.truncate(to: start)
+      try write(string: value, type, format, into: &buffer)
+    case .date, .timestamp, .timestamptz: try write(moment: value, type, format, into: &buffer)
     case _ where type.isRecord: try write(record: value.bytes, type, ",", format, into: &buffer)
     default:
       guard let element = type.info.element else {
-        JSONText.writeString(try TypeCodec.string(value, type, format), into: &buffer)
+        try write(string: value, type, format, into: &buffer)
         return
       }
       try write(try ArrayView(value.bytes), element, ",", format, into: &buffer)
     }
+  }
+
+  /// The text of a value as a string.
+  static func write(
+    string value: Value, _ type: TypeID, _ format: TextFormat, into buffer: inout ByteBuffer
+  ) throws(SQLError) {
+    if type == .text { return JSONText.writeString(value.bytes, into: &buffer) }
+    var text = ByteBuffer(capacity: 64)
+    try TypeCodec.format(value, type, into: &text, format)
+    JSONText.writeString(text.bytes, into: &buffer)
+  }
+
+  /// ISO 8601, whatever DateStyle says: with a T before the time, and the minutes of the zone.
+  private static func write(
+    moment value: Value, _ type: TypeID, _ format: TextFormat, into buffer: inout ByteBuffer
+  ) throws(SQLError) {
+    var format = format
+    format.dateStyle = .iso
+    buffer.append(0x22 as UInt8)
+    let start = buffer.count
+    try TypeCodec.format(value, type, into: &buffer, format)
+    if type != .date, let space = buffer.bytes.firstIndex(of: 32 as UInt8, from: start) {
+      buffer[space] = UInt8(ascii: "T")
+      let isBC = buffer[buffer.count - 1] == UInt8(ascii: "C")
+      let end = buffer.count - (isBC ? 3 : 0)
+      if type == .timestamptz, buffer[end - 3] != UInt8(ascii: ":") {
+        buffer.truncate(to: end)
+        buffer.append(isBC ? ":00 BC" as StaticString : ":00" as StaticString)
+      }
+    }
+    buffer.append(0x22 as UInt8)
   }
 
   /// A row as an object: `{"a":1,"b":"x"}`. The fields of a row that does not know their names are f1, f2, ….

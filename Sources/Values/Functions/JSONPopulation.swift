@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 
 // JSON objects as rows: json_to_recordset(…) AS x (a int, …), json_populate_record(NULL::t, …).
@@ -25,6 +26,12 @@ package struct JSONPopulation: Sendable {
   let rowType: TypeID?
   /// Checks the domain that the rows are of.
   let check: ScalarFunction?
+  private let columns: Columns
+
+  private struct Columns {
+    let names: [[UInt8]]
+    let types: [SQLType]
+  }
 
   package init(
     _ name: String, _ source: TypeID, _ fields: [Field], rowType: TypeID? = nil, check: ScalarFunction? = nil
@@ -34,6 +41,7 @@ package struct JSONPopulation: Sendable {
     self.source = source
     self.fields = fields
     self.rowType = rowType
+    columns = Columns(names: fields.map { Array($0.name.utf8) }, types: fields.map(\.type))
   }
 
   private func arguments(_ count: Int) -> [TypeID] {
@@ -44,13 +52,13 @@ package struct JSONPopulation: Sendable {
   /// `json_populate_record`: one row, as a value.
   package func value(argumentCount: Int) -> ScalarFunction {
     let type = rowType ?? .record
+    let names = type == .record ? RecordView.names(fields.map(\.name)) : []
     return ScalarFunction(name, arguments(argumentCount), returns: type, .stable, strict: false) {
       (a, c) throws(SQLError) in
       guard !a[1].isNull else { return a[0] }
       let base = a[0].isNull ? nil : try RecordView(a[0].bytes)
-      let names = type == .record ? RecordView.names(fields.map(\.name)) : []
       let values = try row(a[1].bytes, base, c.arena, &c)
-      return try TypeCodec.makeRecord(values, fields.map(\.type), c.arena, names: names)
+      return try TypeCodec.makeRecord(values, columns.types, c.arena, names: names)
     }
   }
 
@@ -90,14 +98,14 @@ package struct JSONPopulation: Sendable {
   private func row(
     _ object: Bytes, _ base: RecordView?, _ arena: Arena, _ context: inout EvaluationContext
   ) throws(SQLError) -> [Value] {
-    let values = try Self.members(object, fields.map { ($0.name, $0.type) }, base, context.format, arena)
-    for (field, value) in zip(fields, values) { try field.check?.check(value, &context) }
-    if let check { try check.check(try TypeCodec.makeRecord(values, fields.map(\.type), arena), &context) }
+    let values = try Self.members(object, columns, base, context.format, arena)
+    for index in fields.indices { try fields[index].check?.check(values[index], &context) }
+    if let check { try check.check(try TypeCodec.makeRecord(values, columns.types, arena), &context) }
     return values
   }
 
   private static func members(
-    _ object: Bytes, _ fields: [(name: String, type: SQLType)], _ base: RecordView?, _ format: TextFormat,
+    _ object: Bytes, _ columns: Columns, _ base: RecordView?, _ format: TextFormat,
     _ arena: Arena
   ) throws(SQLError) -> [Value] {
     let opening = object.first(where: { !TextScan.isSpace($0) })
@@ -106,21 +114,30 @@ package struct JSONPopulation: Sendable {
         .invalidParameterValue,
         "cannot call populate_composite on \(opening == UInt8(ascii: "[") ? "an array" : "a scalar")")
     }
-    var values: [Value] = []
-    for (index, field) in fields.enumerated() {
-      let raw = try Bytes.with(field.name) { (key) throws(SQLError) in try JSONRaw.member(object, key) }
-      if let raw, raw.count > 0 {
-        values.append(try value(raw, field.type, over: base?.value(index), key: field.name, format, arena))
-      } else {
-        values.append(try base?.value(index) ?? .null)
+    // First the text of each field's member, from one pass over the object.
+    var values = [Value](repeating: .null, count: columns.names.count)
+    var cursor = JSONRaw.Cursor(object, .object)
+    var meter = StopMeter()
+    while try cursor.next() {
+      let name = try cursor.name(arena)
+      try meter.spend(values.count)
+      for index in values.indices where columns.names[index].count == name.count {
+        if columns.names[index].elementsEqual(name) { values[index] = Value(cursor.value) }
       }
+    }
+    for index in values.indices {
+      let old = try base?.value(index)
+      values[index] =
+        values[index].isNull
+        ? old ?? .null
+        : try value(values[index].bytes, columns.types[index], over: old, key: columns.names[index], format, arena)
     }
     return values
   }
 
   /// A member as a value of `type`; what a row in it leaves out is as in `base`.
   private static func value(
-    _ raw: Bytes, _ type: SQLType, over base: Value? = nil, key: String, _ format: TextFormat, _ arena: Arena
+    _ raw: Bytes, _ type: SQLType, over base: Value? = nil, key: [UInt8], _ format: TextFormat, _ arena: Arena
   ) throws(SQLError) -> Value {
     let text = try JSONRaw.text(raw, arena)
     if text.isNull { return .null }
@@ -128,13 +145,15 @@ package struct JSONPopulation: Sendable {
     var input = text.bytes
     if raw[0] != UInt8(ascii: "\"") {
       if let attributes = TypeScope.attributes(type.id) {
-        let fields = attributes.map { (name: $0.name, type: $0.type) }
+        let columns = Columns(names: attributes.map { Array($0.name.utf8) }, types: attributes.map(\.type))
         let row = try base.flatMap { (base) throws(SQLError) in try base.isNull ? nil : RecordView(base.bytes) }
-        return try TypeCodec.makeRecord(try members(raw, fields, row, format, arena), fields.map(\.type), arena)
+        return try TypeCodec.makeRecord(try members(raw, columns, row, format, arena), columns.types, arena)
       }
       if let element = type.id.info.element {
         guard raw[0] == UInt8(ascii: "[") else {
-          throw SQLError(.invalidText, "expected JSON array", hint: "See the value of key \"\(key)\".")
+          throw SQLError(
+            .invalidText, "expected JSON array",
+            hint: "See the value of key \"\(String(decoding: key, as: UTF8.self))\".")
         }
         var buffer = ByteBuffer()
         try arrayText(raw, SQLType(element), key: key, format, into: &buffer, arena)
@@ -153,7 +172,7 @@ package struct JSONPopulation: Sendable {
 
   /// A JSON array as the text of an SQL array.
   private static func arrayText(
-    _ raw: Bytes, _ element: SQLType, key: String, _ format: TextFormat, into buffer: inout ByteBuffer, _ arena: Arena
+    _ raw: Bytes, _ element: SQLType, key: [UInt8], _ format: TextFormat, into buffer: inout ByteBuffer, _ arena: Arena
   ) throws(SQLError) {
     let isJSON = element.id == .json || element.id == .jsonb
     buffer.append(UInt8(ascii: "{"))

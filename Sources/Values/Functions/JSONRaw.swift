@@ -5,128 +5,157 @@ internal import Platform
 package import Syntax
 
 package enum JSONRaw {
-  private static func skipSpace(_ text: Bytes, _ at: inout Int) {
-    while at < text.count, TextScan.isSpace(text[at]) { at += 1 }
+  /// The items of an array or the members of an object, one after the other.
+  struct Cursor {
+    private let text: Bytes
+    private var at = 0
+    private let isObject: Bool
+    private var meter = StopMeter()
+    /// With its quotes.
+    private(set) var key = Bytes.empty
+    /// Whether the key has no escapes.
+    private var isKeyPlain = true
+    private(set) var value = Bytes.empty
+    /// Of the member or item in the text.
+    private(set) var range = 0..<0
+
+    /// Over nothing where the text is of another kind.
+    @inline(__always) init(_ text: Bytes, _ kind: JSONKind) {
+      self.text = text
+      isObject = kind == .object
+      skipSpace()
+      at = at < text.count && !kind.isScalar && JSONKind(text[at]) == kind ? at + 1 : text.count
+    }
+
+    /// Key and value as they stand in the text.
+    var entry: Bytes { text[range] }
+
+    @inline(__always) private mutating func skipSpace() { while at < text.count, text[at] <= 32 { at &+= 1 } }
+
+    mutating func next() throws(SQLError) -> Bool {
+      skipSpace()
+      if at < text.count, text[at] == UInt8(ascii: ",") {
+        at &+= 1
+        skipSpace()
+      }
+      let start = at
+      if isObject {
+        guard at < text.count, text[at] == 0x22 else { return false }
+        let end = JSONText.plainEnd(text, at &+ 1)
+        isKeyPlain = end < text.count && text[end] == 0x22
+        at = isKeyPlain ? end &+ 1 : JSONRaw.endOfString(text, at)
+        key = text[start..<at]
+        skipSpace()
+        at = min(at &+ 1, text.count)
+        skipSpace()
+      }
+      let end = JSONRaw.endOfValue(text, at)
+      guard end > at else { return false }
+      try meter.spend(end &- start &+ 4)
+      (value, range, at) = (text[at..<end], start..<end, end)
+      return true
+    }
+
+    /// The characters of the key.
+    @inline(__always) func name(_ arena: Arena) throws(SQLError) -> Bytes {
+      isKeyPlain ? key[1..<key.count &- 1] : try JSONRaw.characters(key, arena)
+    }
+
+    /// Where the key stands to `name` in jsonb's order.
+    @inline(__always) func order(to name: Bytes) throws(SQLError) -> Int {
+      if isKeyPlain { return JSONOrder.compare(keys: key[1..<key.count &- 1], name) }
+      let arena = Arena(initialBytes: 64)
+      defer { withExtendedLifetime(arena) {} }
+      return JSONOrder.compare(keys: try self.name(arena), name)
+    }
   }
 
   /// The end of the string that begins at `at`.
-  private static func endOfString(_ text: Bytes, _ at: Int) -> Int {
-    var at = at + 1
-    while at < text.count, text[at] != 0x22 { at += text[at] == 0x5c ? 2 : 1 }
-    return min(at + 1, text.count)
+  @inline(__always) private static func endOfString(_ text: Bytes, _ start: Int) -> Int {
+    var at = JSONText.plainEnd(text, start &+ 1)
+    while at < text.count, text[at] != 0x22 { at = JSONText.plainEnd(text, at &+ (text[at] == 0x5c ? 2 : 1)) }
+    return min(at &+ 1, text.count)
   }
 
-  /// The end of the value that begins at `at`.
-  private static func endOfValue(_ text: Bytes, _ start: Int) -> Int {
+  /// The end of the value that begins at `start`.
+  static func endOfValue(_ text: Bytes, _ start: Int) -> Int {
+    guard start < text.count else { return start }
+    if text[start] == 0x22 { return endOfString(text, start) }
     var at = start
-    var depth = 0
-    while at < text.count {
-      switch text[at] {
-      case 0x22:
-        at = endOfString(text, at)
-        if depth == 0 { return at }
-        continue
-      case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
-      case UInt8(ascii: "}"), UInt8(ascii: "]"):
-        if depth == 0 { return at }
-        depth -= 1
-        if depth == 0 { return at + 1 }
-      case UInt8(ascii: ","): if depth == 0 { return at }
-      default: if depth == 0, TextScan.isSpace(text[at]) { return at }
+    // Square and curly brackets differ in one bit.
+    guard text[at] | 0x20 == UInt8(ascii: "{") else {
+      while at < text.count, text[at] > 32, text[at] != UInt8(ascii: ","), text[at] | 0x20 != UInt8(ascii: "}") {
+        at &+= 1
       }
-      at += 1
+      return at
     }
+    var depth = 0
+    repeat {
+      let byte = text[at]
+      at = byte == 0x22 ? endOfString(text, at) : at &+ 1
+      if byte | 0x20 == UInt8(ascii: "{") { depth &+= 1 } else if byte | 0x20 == UInt8(ascii: "}") { depth &-= 1 }
+    } while depth > 0 && at < text.count
     return at
-  }
-
-  private static func container(_ text: Bytes, _ open: UInt8) -> Int? {
-    var at = 0
-    skipSpace(text, &at)
-    return at < text.count && text[at] == open ? at + 1 : nil
   }
 
   /// The elements of an array, as their text.
   package static func items(_ text: Bytes) throws(SQLError) -> [Bytes] {
-    guard var at = container(text, UInt8(ascii: "[")) else { return [] }
     var items: [Bytes] = []
-    var meter = StopMeter()
-    while true {
-      skipSpace(text, &at)
-      guard at < text.count, text[at] != UInt8(ascii: "]") else { return items }
-      let end = endOfValue(text, at)
-      guard end > at else { return items }
-      try meter.spend(end - at + 4)
-      items.append(text[at..<end])
-      at = end
-      skipSpace(text, &at)
-      if at < text.count, text[at] == UInt8(ascii: ",") { at += 1 }
-    }
+    var cursor = Cursor(text, .array)
+    while try cursor.next() { items.append(cursor.value) }
+    return items
   }
 
-  /// The members of an object: keys decoded, values as their text.
-  static func members(_ text: Bytes) throws(SQLError) -> [(key: String, value: Bytes)] {
-    var list: [(key: String, value: Bytes)] = []
-    try scan(text) { (key, value) throws(SQLError) in list.append((try decode(key), value)) }
-    return list
+  /// How many elements an array has.
+  static func count(_ text: Bytes) throws(SQLError) -> Int {
+    var count = 0
+    var cursor = Cursor(text, .array)
+    while try cursor.next() { count += 1 }
+    return count
   }
 
-  private static func scan(_ text: Bytes, _ body: (Bytes, Bytes) throws(SQLError) -> Void) throws(SQLError) {
-    guard var at = container(text, UInt8(ascii: "{")) else { return }
-    var meter = StopMeter()
-    while true {
-      skipSpace(text, &at)
-      guard at < text.count, text[at] == 0x22 else { return }
-      let keyEnd = endOfString(text, at)
-      let key = text[at..<keyEnd]
-      at = keyEnd
-      skipSpace(text, &at)
-      at += 1
-      skipSpace(text, &at)
-      guard at < text.count else { return }
-      let end = endOfValue(text, at)
-      guard end > at else { return }
-      try meter.spend(end - at + 4)
-      try body(key, text[at..<end])
-      at = end
-      skipSpace(text, &at)
-      if at < text.count, text[at] == UInt8(ascii: ",") { at += 1 }
-    }
+  /// What stands between the quotes of a string, if it has no escapes.
+  @inline(__always) static func plain(_ quoted: Bytes) -> Bytes? {
+    quoted.count >= 2 && JSONText.plainEnd(quoted, 1) == quoted.count - 1 ? quoted[1..<quoted.count - 1] : nil
   }
 
-  private static func decode(_ quoted: Bytes) throws(SQLError) -> String {
-    if quoted.count >= 2, quoted.firstIndex(of: 0x5c as UInt8) == nil { return quoted[1..<quoted.count - 1].string }
+  /// The characters of a string: within it, or in `arena`.
+  static func characters(_ quoted: Bytes, _ arena: Arena) throws(SQLError) -> Bytes {
     // As text a character of number nought cannot be: jsonb refuses it, json when it is asked for it.
-    guard case .string(let text) = try JSONText.parse(quoted, "jsonb") else { return "" }
-    return text
+    var reader = JSONReader(quoted, isBinary: true)
+    return quoted.isEmpty ? quoted : try reader.string(arena).text
   }
 
-  /// The member named `key`: the last, if there are several.
-  static func member(_ text: Bytes, _ key: Bytes) throws(SQLError) -> Bytes? {
+  /// The member named `key`: the last, if there are several. In jsonb there are not, and the keys are in order.
+  static func member(_ text: Bytes, _ key: Bytes, isBinary: Bool) throws(SQLError) -> Bytes? {
     var found: Bytes?
-    try scan(text) { (quoted, value) throws(SQLError) in
-      if quoted.count >= 2, quoted.firstIndex(of: 0x5c as UInt8) == nil {
-        if quoted[1..<quoted.count - 1].equals(key) { found = value }
-      } else if try decode(quoted).isSame(as: key.string) {
-        found = value
-      }
+    var cursor = Cursor(text, .object)
+    while try cursor.next() {
+      let order = try cursor.order(to: key)
+      if order == 0 { found = cursor.value }
+      if isBinary, order >= 0 { break }
     }
     return found
   }
 
   /// Element `index`; negative counts from the end.
   static func item(_ text: Bytes, _ index: Int) throws(SQLError) -> Bytes? {
-    let items = try items(text)
-    let at = index < 0 ? items.count + index : index
-    return items.indices.contains(at) ? items[at] : nil
+    var left = index < 0 ? try count(text) + index : index
+    var cursor = Cursor(text, .array)
+    while left >= 0, try cursor.next() {
+      if left == 0 { return cursor.value }
+      left -= 1
+    }
+    return nil
   }
 
-  static func path(_ text: Bytes, _ keys: [Value]) throws(SQLError) -> Bytes? {
+  static func path(_ text: Bytes, _ keys: [Value], isBinary: Bool) throws(SQLError) -> Bytes? {
     var at = text
     for key in keys {
       if key.isNull { return nil }
       let next: Bytes?
-      if container(at, UInt8(ascii: "{")) != nil {
-        next = try member(at, key.bytes)
+      if JSONKind(at) == .object {
+        next = try member(at, key.bytes, isBinary: isBinary)
       } else {
         guard let index = Int(key.string) else { return nil }
         next = try item(at, index)
@@ -142,7 +171,7 @@ package enum JSONRaw {
   /// As ->> gives it: strings decoded, null as SQL's null, all else as its text.
   static func text(_ raw: Bytes?, _ arena: Arena) throws(SQLError) -> Value {
     guard let raw, raw.count > 0 else { return .null }
-    if raw[0] == 0x22 { return Value(arena.copy(try decode(raw))) }
+    if raw[0] == 0x22 { return Value(try characters(raw, arena)) }
     if raw.count == 4, raw[0] == UInt8(ascii: "n") { return .null }
     return Value(raw)
   }
@@ -152,34 +181,33 @@ extension FunctionRegistry {
   /// -> ->> #> #>>: for json the member's own text, as it was written.
   mutating func addJSONAccess(_ type: TypeID, _ prefix: String) {
     let texts = TypeID(1009)
+    let isBinary = type == .jsonb
     infix("->", type, .text, type) { (a, _) throws(SQLError) in
-      JSONRaw.value(try JSONRaw.member(a[0].bytes, a[1].bytes))
+      JSONRaw.value(try JSONRaw.member(a[0].bytes, a[1].bytes, isBinary: isBinary))
     }
     // To these operators a jsonb scalar is an array of itself.
     let element: @Sendable (Arguments) throws(SQLError) -> Bytes? = { (a) throws(SQLError) in
-      let opening = a[0].bytes.isEmpty ? 0 : a[0].bytes[0]
-      let isScalar = type == .jsonb && opening != UInt8(ascii: "[") && opening != UInt8(ascii: "{")
-      if isScalar { return a[1].int == 0 || a[1].int == -1 ? a[0].bytes : nil }
+      if isBinary, JSONKind(a[0].bytes).isScalar { return a[1].int == 0 || a[1].int == -1 ? a[0].bytes : nil }
       return try JSONRaw.item(a[0].bytes, Int(a[1].int))
     }
     infix("->", type, .int4, type) { (a, _) throws(SQLError) in JSONRaw.value(try element(a)) }
     infix("->>", type, .text, .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONRaw.member(a[0].bytes, a[1].bytes), c.arena)
+      try JSONRaw.text(try JSONRaw.member(a[0].bytes, a[1].bytes, isBinary: isBinary), c.arena)
     }
     infix("->>", type, .int4, .text) { (a, c) throws(SQLError) in
       try JSONRaw.text(try element(a), c.arena)
     }
     infix("#>", type, texts, type) { (a, _) throws(SQLError) in
-      JSONRaw.value(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values))
+      JSONRaw.value(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values, isBinary: isBinary))
     }
     infix("#>>", type, texts, .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values), c.arena)
+      try JSONRaw.text(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values, isBinary: isBinary), c.arena)
     }
     scalar("\(prefix)_extract_path", [type], type, variadic: .text) { (a, _) throws(SQLError) in
-      JSONRaw.value(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }))
+      JSONRaw.value(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }, isBinary: isBinary))
     }
     scalar("\(prefix)_extract_path_text", [type], .text, variadic: .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }), c.arena)
+      try JSONRaw.text(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }, isBinary: isBinary), c.arena)
     }
   }
 }

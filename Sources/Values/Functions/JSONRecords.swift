@@ -42,22 +42,17 @@ package enum JSONRecords {
     // What has parts begins a line in json.
     let hasParts = !isBinary && (areRows || source.info.element != nil || source.isRecord)
     return AggregateFunction.typed(
-      isBinary ? "jsonb_agg" : "json_agg", [source], isBinary ? .jsonb : .json, strict: false, start: GrowingValues(),
+      isBinary ? "jsonb_agg" : "json_agg", [source], isBinary ? .jsonb : .json, strict: false, start: GrowingBytes(),
       { (s, a, c) throws(SQLError) in
         var buffer = ByteBuffer()
-        if hasParts, s.count > 0, !a[0].isNull { buffer.append("\n " as StaticString) }
+        buffer.append(s.bytes.isEmpty ? "[" as StaticString : ", " as StaticString)
+        if hasParts, !s.bytes.isEmpty, !a[0].isNull { buffer.append("\n " as StaticString) }
         try JSONFunctions.write(a[0], source, c.format, into: &buffer)
-        try s.append(Value(buffer.copied(into: c.stateArena)), c.stateArena)
+        try s.append(buffer.bytes, c.stateArena)
       },
       finish: { (s, c) throws(SQLError) in
-        if s.count == 0 { return .null }
-        var items: [Bytes] = []
-        for (index, value) in s.values.enumerated() {
-          items.append(c.arena.copy(index == 0 ? "[" : ", "))
-          items.append(value.bytes)
-        }
-        items.append(c.arena.copy("]"))
-        let text = try TextFunctions.joined(items, c.arena)
+        if s.bytes.isEmpty { return .null }
+        let text = try TextFunctions.joined([s.bytes, Bytes("]")], c.arena)
         return isBinary ? Value(try JSONText.canonical(text.bytes, c.arena)) : text
       })
   }

@@ -1,6 +1,6 @@
 internal import Syntax
 
-// A jsonb document in a key. Its bytes are in the order of `JSONText.compare`:
+// A jsonb document in a key. Its bytes are in the order of `JSONOrder.compare`:
 //
 //   document   0x00 the empty array, which as a document comes before all; else as an item
 //   item       0x01 null   0x02 string: its bytes (never 0x00), then 0x00   0x03 number, see `NumericKey`   0x04 boolean: 0x00 or 0x01

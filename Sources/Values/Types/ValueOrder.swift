@@ -86,7 +86,7 @@
       return x < y ? -1 : (x == y ? 0 : 1)
     case .array: return ArrayView.compare(a.bytes, b.bytes)
     case .vector: return ArrayView.compareVectors(a.bytes, b.bytes)
-    case .jsonb: return JSONText.compare(a.bytes, b.bytes)
+    case .jsonb: return JSONOrder.compare(a.bytes, b.bytes)
     case .record: return RecordView.compare(a.bytes, b.bytes)
     case .range: return RangeSet.compare(a.bytes, b.bytes)
     case .folded: return FoldedText.compare(a.bytes, b.bytes)
@@ -128,7 +128,7 @@
       let length = Interval(a).comparable
       return ValueOrder.mix(UInt64(truncatingIfNeeded: length)) ^ UInt64(truncatingIfNeeded: length >> 64)
     case .array, .vector: return ArrayView.hash(a.bytes)
-    case .jsonb: return JSONText.hash(a.bytes)
+    case .jsonb: return JSONOrder.hash(a.bytes)
     case .record: return RecordView.hash(a.bytes)
     case .range: return RangeSet.hash(a.bytes)
     case .folded: return FoldedText.hash(a.bytes)

@@ -1,4 +1,3 @@
-internal import Synchronization
 internal import Syntax
 
 // SQL/JSON paths: `$.items[*] ? (@.price > 10).name`.
@@ -14,7 +13,8 @@ struct JSONPath: Sendable {
   indirect enum Expression: Sendable {
     case root, current, last
     case variable(String)
-    case literal(JSON)
+    /// Its text as a jsonb.
+    case literal([UInt8])
     case accessed(Expression, Step)
     case arithmetic(Arithmetic, Expression, Expression)
     case signed(negative: Bool, Expression)
@@ -51,21 +51,15 @@ struct JSONPath: Sendable {
 
   // MARK: As values
 
-  /// By their bytes: `String`s that write an accent differently are equal.
-  private static let known = Mutex<[[UInt8]: JSONPath]>([:])
-  private static let limit = 512
+  private final class Kept: Sendable {
+    let path: JSONPath
+    init(_ path: JSONPath) { self.path = path }
+  }
+  private static let known = PatternCache<Kept>()
 
   /// The path that a value of type jsonpath is.
   static func of(_ value: Value) throws(SQLError) -> JSONPath {
-    let text = value.bytes.array
-    if let path = known.withLock({ $0[text] }) { return path }
-    let path = try JSONPathParser.parse(value.string)
-    guard text.count <= 4096 else { return path }
-    known.withLock {
-      if $0.count >= limit { $0.removeAll() }
-      $0[text] = path
-    }
-    return path
+    try known.value(value.bytes) { () throws(SQLError) in Kept(try JSONPathParser.parse(value.string)) }.path
   }
 
   /// The normal form of what a user wrote.
@@ -81,12 +75,6 @@ struct JSONPath: Sendable {
 
 extension JSONPath {
   var text: String { (isStrict ? "strict " : "") + JSONPath.text(root, inParentheses: true) }
-
-  private static func quoted(_ text: String) -> String {
-    var buffer = ByteBuffer(capacity: 32)
-    JSONText.writeString(text, into: &buffer)
-    return buffer.string
-  }
 
   private static func priority(_ expression: Expression) -> Int {
     switch expression {
@@ -110,11 +98,8 @@ extension JSONPath {
     case .root: return "$"
     case .current: return "@"
     case .last: return "last"
-    case .variable(let name): return "$" + quoted(name)
-    case .literal(let json):
-      var buffer = ByteBuffer(capacity: 32)
-      JSONText.write(json, into: &buffer, spaced: true)
-      return buffer.string
+    case .variable(let name): return "$" + JSONText.quoted(name)
+    case .literal(let json): return String(decoding: json, as: UTF8.self)
     case .accessed(let base, let step): return text(base, inParentheses: true) + text(step)
     case .arithmetic(let symbol, let left, let right): return binary(left, symbol.rawValue, right)
     case .compare(let symbol, let left, let right): return binary(left, symbol.rawValue, right)
@@ -129,14 +114,15 @@ extension JSONPath {
     case .exists(let inner): return "exists (\(text(inner, inParentheses: false)))"
     case .likeRegex(let subject, let pattern, let flags):
       let body =
-        "\(operand(subject)) like_regex \(quoted(pattern))" + (flags.isEmpty ? "" : " flag \(quoted(flags))")
+        "\(operand(subject)) like_regex \(JSONText.quoted(pattern))"
+        + (flags.isEmpty ? "" : " flag \(JSONText.quoted(flags))")
       return inParentheses ? "(\(body))" : body
     }
   }
 
   private static func text(_ step: Step) -> String {
     switch step {
-    case .member(let name): return "." + quoted(name)
+    case .member(let name): return "." + JSONText.quoted(name)
     case .anyMember: return ".*"
     case .anyElement: return "[*]"
     case .anyLevel(let from, let to):
@@ -150,7 +136,7 @@ extension JSONPath {
       return "[\(shown.joined(separator: ","))]"
     case .filter(let condition): return "?(\(text(condition, inParentheses: false)))"
     case .method(let method): return ".\(method.rawValue)()"
-    case .datetime(let template): return ".datetime(\(template.map(quoted) ?? ""))"
+    case .datetime(let template): return ".datetime(\(template.map(JSONText.quoted) ?? ""))"
     }
   }
 }

@@ -6,13 +6,16 @@ internal import Syntax
 // An expression gives a sequence of items. In lax mode, the default, arrays are opened where a member or a filter is asked
 // for, a value counts as an array of one, and what does not fit gives nothing; in strict mode it is an error. Predicates are
 // true, false or unknown; what fails inside one makes it unknown.
+//
+// All sequences lie on one stack: an expression puts its items on top, and who has asked for them takes them off.
 
 struct JSONPathExecutor {
   enum Truth { case yes, no, unknown }
 
   private let isLax: Bool
-  private let root: JSON
-  private let variables: JSON
+  private let path: JSONPath
+  private let root: JSONItem
+  private let variables: Bytes
   private let arena: Arena
   /// Where the session's zone may be asked for.
   private let format: TextFormat?
@@ -20,31 +23,58 @@ struct JSONPathExecutor {
   private var innermostCount: Int?
   private var ignoresStructure: Bool
   /// What is an error wherever it stands, also inside a predicate: a variable that nobody gave, and the statement's end.
-  private var fatal: SQLError?
+  private var fatal: SQLError? { didSet { isOver = true } }
+  /// Whether there is such an error, which is asked with every step.
+  private var isOver = false
   private var meter = StopMeter()
   /// Once `.keyvalue()` has asked for them.
   private var places: JSONPlaces?
+  /// The stack. In the end the items of the path, or those before an error.
+  private(set) var found: [JSONItem] = []
 
-  private mutating func spend() throws(SQLError) {
-    if let fatal { throw fatal }
-    do throws(SQLError) { try meter.spend() } catch {
+  init(_ path: JSONPath, _ root: Bytes, _ variables: Bytes, _ arena: Arena, _ format: TextFormat?) {
+    (self.path, self.root, self.variables) = (path, JSONItem(root), variables)
+    (self.arena, self.format) = (arena, format)
+    (isLax, ignoresStructure) = (!path.isStrict, !path.isStrict)
+    found.reserveCapacity(12)
+  }
+
+  @inline(__always) private mutating func spend(_ count: Int = 1) throws(SQLError) {
+    if isOver, let fatal { throw fatal }
+    do throws(SQLError) { try meter.spend(count) } catch {
       fatal = error
       throw error
     }
   }
 
-  /// The items of `path` over `root`. `found` has those before an error as well.
-  static func run(
-    _ path: JSONPath, _ root: JSON, _ variables: JSON, _ arena: Arena, _ format: TextFormat? = nil,
-    onlyExistence: Bool = false, into found: inout [JSON]
-  ) throws(SQLError) {
-    var executor = JSONPathExecutor(
-      isLax: !path.isStrict, root: root, variables: variables, arena: arena, format: format, innermostCount: nil,
-      ignoresStructure: !path.isStrict)
-    do throws(SQLError) {
-      try executor.items(path.root, root, onlyExistence: onlyExistence && !path.isStrict, &found)
-    } catch { throw executor.fatal ?? error }
-    if let fatal = executor.fatal { throw fatal }
+  mutating func run(onlyExistence: Bool) throws(SQLError) {
+    do throws(SQLError) { try items(path.root, root, onlyExistence: onlyExistence && isLax) } catch {
+      throw fatal ?? error
+    }
+    if let fatal { throw fatal }
+  }
+
+  /// `cursor.next()`, whose only error is the statement's end.
+  private mutating func advance(_ cursor: inout JSONRaw.Cursor) throws(SQLError) -> Bool {
+    do throws(SQLError) { guard try cursor.next() else { return false } } catch {
+      fatal = fatal ?? error
+      throw error
+    }
+    try spend(cursor.range.count)
+    return true
+  }
+
+  private mutating func addChildren(of item: JSONItem) throws(SQLError) {
+    var cursor = item.cursor
+    while try advance(&cursor) { found.append(JSONItem(cursor.value)) }
+  }
+
+  private mutating func cut(to count: Int) { while found.count > count { found.removeLast() } }
+
+  /// Takes out items that have others above them.
+  private mutating func drop(_ range: Range<Int>) {
+    for index in range.upperBound..<found.count { found[index - range.count] = found[index] }
+    cut(to: found.count - range.count)
   }
 
   private static func failure(_ state: String, _ message: String) -> SQLError {
@@ -55,7 +85,7 @@ struct JSONPathExecutor {
 
   /// - Parameter onlyExistence: whether nobody looks at the items: a sign passes over what is no number then.
   private mutating func items(
-    _ expression: JSONPath.Expression, _ current: JSON, onlyExistence: Bool = false, _ found: inout [JSON]
+    _ expression: JSONPath.Expression, _ current: JSONItem, onlyExistence: Bool = false
   ) throws(SQLError) {
     try spend()
     switch expression {
@@ -65,41 +95,52 @@ struct JSONPathExecutor {
       guard let innermostCount else {
         throw Self.failure("22023", "evaluating jsonpath LAST outside of array subscript")
       }
-      found.append(.number(String(innermostCount - 1)))
-    case .literal(let json): found.append(json)
+      add(innermostCount - 1)
+    case .literal(let json): found.append(JSONItem(arena.copy(json)))
     case .variable(let name):
-      guard let value = variables[key: name] else {
+      guard let value = try member(variables, name) else {
         let error = SQLError(.undefinedObject, "could not find jsonpath variable \"\(name)\"")
         fatal = fatal ?? error
         throw error
       }
       found.append(value)
     case .accessed(let base, let step):
-      var bases: [JSON] = []
-      try items(base, current, &bases)
+      let bases = try operand(base, current, opens: false)
       // Behind `.**` whatever does not fit is passed over in strict mode too.
       let outer = ignoresStructure
       ignoresStructure = outer || Self.passesLevels(base)
-      defer { ignoresStructure = outer }
-      for item in bases { try self.step(step, item, opens: isLax, &found) }
-    case .arithmetic(let kind, let left, let right): found.append(try arithmetic(kind, left, right, current))
+      defer {
+        ignoresStructure = outer
+        drop(bases)
+      }
+      for index in bases { try self.step(step, found[index], opens: isLax) }
+    case .arithmetic(let kind, let left, let right): add(try arithmetic(kind, left, right, current))
     case .signed(let negative, let inner):
-      for item in try opened(inner, current) {
-        guard case .number(let text) = item else {
+      let operands = try operand(inner, current, opens: isLax)
+      defer { drop(operands) }
+      for index in operands {
+        let item = found[index]
+        guard item.kind == .number else {
           if onlyExistence { continue }
           throw Self.failure(
             "2203B", "operand of unary jsonpath operator \(negative ? "-" : "+") is not a numeric value")
         }
-        let value = try number(text)
-        found.append(negative ? self.text(Numeric.negate(value, arena)) : item)
+        if negative { add(Numeric.negate(try number(item), arena)) } else { found.append(item) }
       }
     default:
-      switch truth(expression, current) {
-      case .yes: found.append(.bool(true))
-      case .no: found.append(.bool(false))
-      case .unknown: found.append(.null)
-      }
+      let truth = truth(expression, current)
+      found.append(JSONItem(truth == .unknown ? nil : truth == .yes))
     }
+  }
+
+  private mutating func member(_ object: Bytes, _ name: String) throws(SQLError) -> JSONItem? {
+    let key = arena.copy(name)
+    var cursor = JSONRaw.Cursor(object, .object)
+    while try advance(&cursor) {
+      let order = try cursor.order(to: key)
+      if order >= 0 { return order == 0 ? JSONItem(cursor.value) : nil }
+    }
+    return nil
   }
 
   private static func passesLevels(_ expression: JSONPath.Expression) -> Bool {
@@ -108,247 +149,219 @@ struct JSONPathExecutor {
     return passesLevels(base)
   }
 
-  /// The items of an operand, arrays opened in lax mode.
-  private mutating func opened(_ expression: JSONPath.Expression, _ current: JSON) throws(SQLError) -> [JSON] {
-    var result: [JSON] = []
-    try items(expression, current, &result)
-    guard isLax else { return result }
-    return result.flatMap { item -> [JSON] in
-      if case .array(let elements) = item { return elements }
-      return [item]
+  /// Where the items of an operand are on the stack; none are left there if it fails.
+  ///
+  /// - Parameter opens: whether an array stands for its elements.
+  private mutating func operand(
+    _ expression: JSONPath.Expression, _ current: JSONItem, opens: Bool
+  ) throws(SQLError) -> Range<Int> {
+    let start = found.count
+    do throws(SQLError) {
+      try items(expression, current)
+      let own = start..<found.count
+      guard opens, own.contains(where: { found[$0].kind == .array }) else { return own }
+      for index in own {
+        let item = found[index]
+        if item.kind == .array { try addChildren(of: item) } else { found.append(item) }
+      }
+      drop(own)
+      return start..<found.count
+    } catch {
+      cut(to: start)
+      throw error
     }
   }
 
-  private func number(_ text: String) throws(SQLError) -> Value {
-    try Bytes.with(text) { (bytes) throws(SQLError) in try NumericText.parse(bytes, arena) }
+  /// Nil unless the operand is one number.
+  private mutating func singleNumber(
+    _ expression: JSONPath.Expression, _ current: JSONItem, opens: Bool
+  ) throws(SQLError) -> Value? {
+    let range = try operand(expression, current, opens: opens)
+    defer { cut(to: range.lowerBound) }
+    return range.count == 1 && found[range.lowerBound].kind == .number ? try number(found[range.lowerBound]) : nil
   }
-  private func text(_ value: Value) -> JSON {
-    var buffer = ByteBuffer(capacity: 32)
-    NumericText.write(value, into: &buffer)
-    return .number(buffer.string)
-  }
+
+  private func number(_ item: JSONItem) throws(SQLError) -> Value { try NumericText.parse(item.text, arena) }
+  private mutating func add(_ number: Value) { found.append(JSONItem(number: number, arena)) }
+  private mutating func add(_ number: Int) { add(Value(mantissa: Int64(number), scale: 0)) }
 
   private mutating func arithmetic(
-    _ kind: JSONPath.Arithmetic, _ left: JSONPath.Expression, _ right: JSONPath.Expression, _ current: JSON
-  ) throws(SQLError) -> JSON {
-    func single(_ items: [JSON], _ side: String) throws(SQLError) -> Value {
-      guard items.count == 1, case .number(let text) = items[0] else {
-        throw Self.failure(
-          "22038", "\(side) operand of jsonpath operator \(kind.rawValue) is not a single numeric value")
-      }
-      return try number(text)
+    _ kind: JSONPath.Arithmetic, _ left: JSONPath.Expression, _ right: JSONPath.Expression, _ current: JSONItem
+  ) throws(SQLError) -> Value {
+    func failure(_ side: String) -> SQLError {
+      Self.failure("22038", "\(side) operand of jsonpath operator \(kind.rawValue) is not a single numeric value")
     }
-    let a = try single(try opened(left, current), "left")
-    let b = try single(try opened(right, current), "right")
+    guard let a = try singleNumber(left, current, opens: isLax) else { throw failure("left") }
+    guard let b = try singleNumber(right, current, opens: isLax) else { throw failure("right") }
     switch kind {
-    case .add: return text(try Numeric.add(a, b, arena))
-    case .subtract: return text(try Numeric.subtract(a, b, arena))
-    case .multiply: return text(try Numeric.multiply(a, b, arena))
-    case .divide: return text(try Numeric.divide(a, b, arena))
-    case .remainder: return text(try Numeric.remainder(a, b, arena))
+    case .add: return try Numeric.add(a, b, arena)
+    case .subtract: return try Numeric.subtract(a, b, arena)
+    case .multiply: return try Numeric.multiply(a, b, arena)
+    case .divide: return try Numeric.divide(a, b, arena)
+    case .remainder: return try Numeric.remainder(a, b, arena)
     }
   }
 
   // MARK: Accessors
 
   /// - Parameter opens: whether an array stands for its elements.
-  private mutating func step(
-    _ step: JSONPath.Step, _ item: JSON, opens: Bool, _ found: inout [JSON]
-  ) throws(SQLError) {
-    func opensFor(_ step: JSONPath.Step) -> [JSON]? {
-      guard opens, case .array(let elements) = item else { return nil }
-      return elements
+  private mutating func step(_ step: JSONPath.Step, _ item: JSONItem, opens: Bool) throws(SQLError) {
+    if opens, item.kind == .array, step.opensArrays {
+      var cursor = item.cursor
+      while try advance(&cursor) { try self.step(step, JSONItem(cursor.value), opens: false) }
+      return
     }
     switch step {
     case .member(let name):
-      if case .object = item {
-        if let value = item[key: name] {
+      if item.kind == .object {
+        if let value = try member(item.text, name) {
           found.append(value)
         } else if !ignoresStructure {
           throw Self.failure("2203A", "JSON object does not contain key \"\(name)\"")
         }
-      } else if let elements = opensFor(step) {
-        for element in elements { try self.step(step, element, opens: false, &found) }
       } else if !ignoresStructure {
         throw Self.failure("2203A", "jsonpath member accessor can only be applied to an object")
       }
     case .anyMember:
-      if case .object(let members) = item {
-        found += members.map(\.value)
-      } else if let elements = opensFor(step) {
-        for element in elements { try self.step(step, element, opens: false, &found) }
+      if item.kind == .object {
+        try addChildren(of: item)
       } else if !ignoresStructure {
         throw Self.failure("2203C", "jsonpath wildcard member accessor can only be applied to an object")
       }
     case .anyElement:
-      if case .array(let elements) = item {
-        found += elements
+      if item.kind == .array {
+        try addChildren(of: item)
       } else if isLax {
         found.append(item)
       } else if !ignoresStructure {
         throw Self.failure("22039", "jsonpath wildcard array accessor can only be applied to an array")
       }
-    case .elements(let ranges): try elements(ranges, item, &found)
+    case .elements(let ranges): try elements(ranges, item)
     case .anyLevel(let from, let to):
       if from == 0 { found.append(item) }
-      try collect(item, level: 1, from: from, to: to, &found)
+      try collect(item, level: 1, from: from, to: to)
     case .filter(let condition):
-      if let elements = opensFor(step) {
-        for element in elements { try self.step(step, element, opens: false, &found) }
-      } else if truth(condition, item) == .yes {
-        found.append(item)
-      }
-    case .method(let method): try self.method(method, item, opens: opens, &found)
+      // Nothing that a predicate has made outlives it.
+      let mark = arena.mark
+      let truth = truth(condition, item)
+      arena.rewind(to: mark)
+      if truth == .yes { found.append(item) }
+    case .method(let method): try self.method(method, item)
     case .datetime(let template):
-      if let elements = opensFor(step) {
-        for element in elements { try self.step(step, element, opens: false, &found) }
-      } else if case .string(let text) = item {
-        found.append(.moment(try JSONMoment.parse(text, template: template)))
-      } else {
+      guard item.kind == .string else {
         throw Self.failure("22031", "jsonpath item method .datetime() can only be applied to a string")
       }
+      found.append(JSONItem(try JSONMoment.parse(try JSONRaw.characters(item.text, arena), template: template)))
     }
   }
 
-  private mutating func collect(
-    _ item: JSON, level: Int, from: Int?, to: Int?, _ found: inout [JSON]
-  ) throws(SQLError) {
+  private mutating func collect(_ item: JSONItem, level: Int, from: Int?, to: Int?) throws(SQLError) {
     if let to, level > to { return }
-    let children: [JSON]
-    switch item {
-    case .array(let elements): children = elements
-    case .object(let members): children = members.map(\.value)
-    default: return
-    }
-    for child in children {
-      try spend()
-      let isLeaf: Bool
-      switch child {
-      case .array, .object: isLeaf = false
-      default: isLeaf = true
-      }
+    guard level <= JSONText.depthLimit else { throw JSONText.tooDeep() }
+    var cursor = item.cursor
+    while try advance(&cursor) {
+      let child = JSONItem(cursor.value)
       // `last` means the values that have nothing in them.
-      if from.map({ level >= $0 }) ?? isLeaf { found.append(child) }
-      try collect(child, level: level + 1, from: from, to: to, &found)
+      if from.map({ level >= $0 }) ?? (child.kind?.isScalar == true) { found.append(child) }
+      try collect(child, level: level + 1, from: from, to: to)
     }
   }
 
   private mutating func elements(
-    _ ranges: [(from: JSONPath.Expression, to: JSONPath.Expression?)], _ item: JSON, _ found: inout [JSON]
+    _ ranges: [(from: JSONPath.Expression, to: JSONPath.Expression?)], _ item: JSONItem
   ) throws(SQLError) {
-    let elements: [JSON]
-    if case .array(let own) = item {
-      elements = own
-    } else if isLax {
-      elements = [item]
-    } else {
+    guard item.kind == .array || isLax else {
       if ignoresStructure { return }
       throw Self.failure("22039", "jsonpath array accessor can only be applied to an array")
     }
+    let start = found.count
+    if item.kind == .array { try addChildren(of: item) } else { found.append(item) }
+    let count = found.count - start
     let outer = innermostCount
-    innermostCount = elements.count
-    defer { innermostCount = outer }
+    innermostCount = count
+    defer {
+      innermostCount = outer
+      drop(start..<start + count)
+    }
     for range in ranges {
       let from = try index(range.from, item)
       let to = try range.to.map { (e) throws(SQLError) in try self.index(e, item) } ?? from
-      guard ignoresStructure || (from >= 0 && from <= to && to < elements.count) else {
+      guard ignoresStructure || (from >= 0 && from <= to && to < count) else {
         throw Self.failure("22033", "jsonpath array subscript is out of bounds")
       }
-      let (low, high) = (max(from, 0), min(to, elements.count - 1))
-      if low <= high { found += elements[low...high] }
+      for index in stride(from: max(from, 0), through: min(to, count - 1), by: 1) {
+        try spend()
+        found.append(found[start + index])
+      }
     }
   }
 
-  private mutating func index(_ expression: JSONPath.Expression, _ current: JSON) throws(SQLError) -> Int {
-    var values: [JSON] = []
-    try items(expression, current, &values)
-    guard values.count == 1, case .number(let text) = values[0] else {
+  private mutating func index(_ expression: JSONPath.Expression, _ current: JSONItem) throws(SQLError) -> Int {
+    guard let number = try singleNumber(expression, current, opens: false) else {
       throw Self.failure("22033", "jsonpath array subscript is not a single numeric value")
     }
-    guard let whole = Numeric.int64(try Numeric.truncate(try number(text), 0, arena)),
-      let index = Int32(exactly: whole)
-    else { throw Self.failure("22033", "jsonpath array subscript is out of integer range") }
+    guard let whole = Numeric.int64(try Numeric.truncate(number, 0, arena)), let index = Int32(exactly: whole) else {
+      throw Self.failure("22033", "jsonpath array subscript is out of integer range")
+    }
     return Int(index)
   }
 
-  private mutating func method(
-    _ method: JSONPath.Method, _ item: JSON, opens: Bool, _ found: inout [JSON]
-  ) throws(SQLError) {
-    let name = ".\(method.rawValue)()"
+  private mutating func method(_ method: JSONPath.Method, _ item: JSONItem) throws(SQLError) {
+    func refusal(_ state: String, _ what: String) -> SQLError {
+      Self.failure(state, "jsonpath item method .\(method.rawValue)() can only be applied to \(what)")
+    }
     switch method {
-    case .type: return found.append(.string(item.typeName))
+    case .type: found.append(JSONItem(string: item.typeName, arena))
     case .size:
-      if case .array(let elements) = item { return found.append(.number(String(elements.count))) }
-      guard isLax || ignoresStructure else {
-        throw Self.failure("22039", "jsonpath item method \(name) can only be applied to an array")
-      }
-      return found.append(.number("1"))
-    default: break
-    }
-    if opens, case .array(let elements) = item {
-      for element in elements { try self.method(method, element, opens: false, &found) }
-      return
-    }
-    if method == .keyvalue {
-      guard case .object(let members) = item else {
-        throw Self.failure("2203C", "jsonpath item method \(name) can only be applied to an object")
-      }
-      let known = places ?? JSONPlaces(root)
-      places = known
-      let id = JSON.number(String(known[members]))
-      for member in members {
-        found.append(.object([("id", id), ("key", .string(member.key)), ("value", member.value)]))
-      }
-      return
-    }
-    if method == .double {
-      guard let value = try double(item, name) else {
-        throw Self.failure("22036", "jsonpath item method \(name) can only be applied to a string or numeric value")
-      }
-      return found.append(value)
-    }
-    guard case .number(let digits) = item else {
-      throw Self.failure("22036", "jsonpath item method \(name) can only be applied to a numeric value")
-    }
-    let value = try number(digits)
-    switch method {
-    case .abs: found.append(text(Numeric.absolute(value, arena)))
-    default:
+      guard item.kind == .array || isLax || ignoresStructure else { throw refusal("22039", "an array") }
+      var (cursor, count) = (item.cursor, 0)
+      while item.kind == .array, try advance(&cursor) { count += 1 }
+      add(item.kind == .array ? count : 1)
+    case .keyvalue:
+      guard item.kind == .object else { throw refusal("2203C", "an object") }
+      try addPairs(of: item)
+    case .double:
+      guard item.kind == .number || item.kind == .string else { throw refusal("22036", "a string or numeric value") }
+      add(try double(item.kind == .string ? try JSONRaw.characters(item.text, arena) : item.text))
+    case .abs, .ceiling, .floor:
+      guard item.kind == .number else { throw refusal("22036", "a numeric value") }
+      let value = try number(item)
+      if method == .abs { return add(Numeric.absolute(value, arena)) }
       // Toward the side that the method names: the whole part, and one more where something was cut off on that side.
       let whole = try Numeric.truncate(value, 0, arena)
-      let order = Numeric.compare(whole, value)
-      let one = Value(mantissa: 1, scale: 0)
-      if method == .ceiling, order < 0 {
-        found.append(text(try Numeric.add(whole, one, arena)))
-      } else if method == .floor, order > 0 {
-        found.append(text(try Numeric.subtract(whole, one, arena)))
-      } else {
-        found.append(text(whole))
-      }
+      let side: Int64 = method == .ceiling ? 1 : -1
+      let isCut = Numeric.compare(value, whole) == side
+      add(isCut ? try Numeric.add(whole, Value(mantissa: side, scale: 0), arena) : whole)
     }
   }
 
-  private func double(_ item: JSON, _ name: String) throws(SQLError) -> JSON? {
-    let source: String
-    switch item {
-    case .number(let text), .string(let text): source = text
-    default: return nil
+  private mutating func addPairs(of object: JSONItem) throws(SQLError) {
+    if places == nil { places = try JSONPlaces(root.text, arena) }
+    let head = arena.copy("{\"id\": \(places?[object.text] ?? 0), \"key\": ")
+    var cursor = object.cursor
+    while try advance(&cursor) {
+      let parts = [head, cursor.key, Bytes(", \"value\": "), cursor.value, Bytes("}")]
+      found.append(JSONItem(try TextFunctions.joined(parts, arena).bytes))
     }
-    let parsed = Bytes.with(source) { bytes in try? TypeCodec.parseDouble(bytes, isReal: false) }
-    guard let value = parsed else {
+  }
+
+  private func double(_ source: Bytes) throws(SQLError) -> Value {
+    guard let value = try? TypeCodec.parseDouble(source, isReal: false) else {
       throw Self.failure(
         "22036",
-        "string argument of jsonpath item method \(name) is not a valid representation of a double precision number")
+        "string argument of jsonpath item method .double() is not a valid representation of a double precision number")
     }
     guard value.isFinite else {
-      throw Self.failure("22036", "NaN or Infinity is not allowed for jsonpath item method \(name)")
+      throw Self.failure("22036", "NaN or Infinity is not allowed for jsonpath item method .double()")
     }
-    return text(try Numeric.fromDouble(value, digits: 15, arena))
+    return try Numeric.fromDouble(value, digits: 15, arena)
   }
 
   // MARK: Predicates
 
-  private mutating func truth(_ expression: JSONPath.Expression, _ current: JSON) -> Truth {
+  private mutating func truth(_ expression: JSONPath.Expression, _ current: JSONItem) -> Truth {
+    let start = found.count
+    defer { cut(to: start) }
     switch expression {
     case .and(let left, let right):
       let a = truth(left, current)
@@ -368,58 +381,56 @@ struct JSONPathExecutor {
       }
     case .isUnknown(let inner): return truth(inner, current) == .unknown ? .yes : .no
     case .exists(let inner):
-      var found: [JSON] = []
-      do throws(SQLError) { try items(inner, current, onlyExistence: isLax, &found) } catch {
-        return isLax && !found.isEmpty ? .yes : .unknown
+      do throws(SQLError) { try items(inner, current, onlyExistence: isLax) } catch {
+        return isLax && found.count > start ? .yes : .unknown
       }
-      return found.isEmpty ? .no : .yes
+      return found.count > start ? .yes : .no
     case .compare(let comparison, let left, let right):
-      let format = self.format
-      var failure: SQLError?
-      let result = any(left, right, current) { a, b, arena in
-        guard case .moment(let x) = a, case .moment(let y) = b else { return Self.compare(comparison, a, b, arena) }
-        do throws(SQLError) { return try x.compare(y, format).map(comparison.holds) ?? .unknown } catch {
-          failure = failure ?? error
+      return any(left, right, current) { executor, a, b in
+        guard let x = a.moment, let y = b.moment else { return Self.compare(comparison, a, b) }
+        do throws(SQLError) { return try x.compare(y, executor.format).map(comparison.holds) ?? .unknown } catch {
+          // A zone that is asked for in vain is an error wherever it is.
+          executor.fatal = executor.fatal ?? error
           return .unknown
         }
       }
-      // A zone that is asked for in vain is an error wherever it is.
-      if let failure { fatal = fatal ?? failure }
-      return result
     case .startsWith(let left, let right):
-      return any(left, right, current, opensRight: false) { a, b, _ in
-        guard case .string(let text) = a, case .string(let start) = b else { return .unknown }
-        return text.utf8.starts(with: start.utf8) ? .yes : .no
+      return any(left, right, current) { _, a, b in
+        // A character is always written in the same way.
+        guard a.kind == .string, b.kind == .string else { return .unknown }
+        return a.text.starts(with: b.text.prefix(b.text.count - 1)) ? .yes : .no
       }
     case .likeRegex(let subject, let pattern, let flags):
       guard let regex = try? Self.regex(pattern, flags) else { return .unknown }
-      return any(subject, .literal(.null), current) { a, _, _ in
-        guard case .string(let text) = a, let matches = try? regex.matches(text.unicodeScalars.map(\.value)) else {
+      return any(subject, .root, current, opensRight: false) { executor, a, _ in
+        guard a.kind == .string, let matches = try? regex.matches(try JSONRaw.characters(a.text, executor.arena)) else {
           return .unknown
         }
         return matches ? .yes : .no
       }
     default:
       // An expression where a predicate is asked for: only a Boolean is one.
-      var found: [JSON] = []
-      do throws(SQLError) { try items(expression, current, &found) } catch { return .unknown }
-      guard found.count == 1, case .bool(let value) = found[0] else { return .unknown }
-      return value ? .yes : .no
+      guard let range = try? operand(expression, current, opens: false), range.count == 1, found[start].kind == .boolean
+      else { return .unknown }
+      return found[start].text.count == 4 ? .yes : .no
     }
   }
 
-  /// Whether the test holds for any pair of items.
+  /// Whether the test holds for any pair of items, which are left on the stack.
   private mutating func any(
-    _ left: JSONPath.Expression, _ right: JSONPath.Expression, _ current: JSON, opensRight: Bool = true,
-    _ test: (JSON, JSON, Arena) -> Truth
+    _ left: JSONPath.Expression, _ right: JSONPath.Expression, _ current: JSONItem, opensRight: Bool = true,
+    _ test: (inout JSONPathExecutor, JSONItem, JSONItem) -> Truth
   ) -> Truth {
-    guard let a = try? opened(left, current), let b = try? opened(right, current) else { return .unknown }
+    guard let a = try? operand(left, current, opens: isLax),
+      let b = try? operand(right, current, opens: isLax && opensRight)
+    else { return .unknown }
     var isUnknown = false
     var holds = false
-    for x in a {
-      for y in b {
-        guard (try? spend()) != nil else { return .unknown }
-        switch test(x, y, arena) {
+    for i in a {
+      for j in b {
+        let (x, y) = (found[i], found[j])
+        guard (try? spend(1 + x.text.count >> 3)) != nil else { return .unknown }
+        switch test(&self, x, y) {
         case .yes:
           if isLax { return .yes }
           holds = true
@@ -433,29 +444,37 @@ struct JSONPathExecutor {
     return holds ? .yes : isUnknown ? .unknown : .no
   }
 
-  private static func compare(_ comparison: JSONPath.Comparison, _ a: JSON, _ b: JSON, _ arena: Arena) -> Truth {
-    switch (a, b) {
-    case (.array, _), (_, .array), (.object, _), (_, .object): return .unknown
-    case (.null, .null), (.bool, .bool), (.number, .number), (.string, .string): break
-    case (.null, _), (_, .null): return comparison == .notEqual ? .yes : .no
-    default: return .unknown
-    }
-    return comparison.holds(JSONText.compare(a, b, arena))
+  private static func compare(_ comparison: JSONPath.Comparison, _ a: JSONItem, _ b: JSONItem) -> Truth {
+    if a.kind?.isScalar == false || b.kind?.isScalar == false { return .unknown }
+    if let kind = a.kind, kind == b.kind { return comparison.holds(JSONOrder.compare(scalars: a.text, b.text, kind)) }
+    guard a.kind == .null || b.kind == .null else { return .unknown }
+    return comparison == .notEqual ? .yes : .no
   }
 
   static func regex(_ pattern: String, _ flags: String) throws(SQLError) -> Regex {
     var options = RegexFlags()
-    options.ignoreCase = flags.contains("i")
-    if flags.contains("q") {
+    options.ignoreCase = flags.unicodeScalars.contains("i")
+    if flags.unicodeScalars.contains("q") {
       options.isLiteral = true
-    } else if flags.contains("x") {
+    } else if flags.unicodeScalars.contains("x") {
       throw SQLError(
         .featureNotSupported, "XQuery \"x\" flag (expanded regular expressions) is not implemented")
     } else {
-      options.newlineStops = !flags.contains("s")
-      options.newlineAnchors = flags.contains("m")
+      options.newlineStops = !flags.unicodeScalars.contains("s")
+      options.newlineAnchors = flags.unicodeScalars.contains("m")
     }
     return try Bytes.with(pattern) { (bytes) throws(SQLError) in try RegexCache.regex(bytes, options) }
+  }
+}
+
+extension JSONPath.Step {
+  /// Whether in lax mode it is applied to the elements of an array instead.
+  fileprivate var opensArrays: Bool {
+    switch self {
+    case .member, .anyMember, .filter, .datetime: true
+    case .method(let method): method != .type && method != .size
+    case .anyElement, .elements, .anyLevel: false
+    }
   }
 }
 

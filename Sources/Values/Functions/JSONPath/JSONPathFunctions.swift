@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 
 // jsonb_path_exists, _match, _query, _query_array, _query_first, the same with _tz, which may ask for the session's time
@@ -27,12 +28,20 @@ extension FunctionRegistry {
     scalar("jsonb_path_query_array" + suffix, arguments, .jsonb, volatility, defaults: defaults) {
       (a, c) throws(SQLError) in
       let found = try JSONPathFunctions.items(a, silent: a[3].bool, c.arena, isZoned ? c.format : nil).found
-      return try JSONFunctions.result(.array(found), true, c.arena)
+      var buffer = ByteBuffer()
+      buffer.append(UInt8(ascii: "["))
+      for item in found {
+        if buffer.count > 1 { buffer.appendSeparator(",") }
+        try TextFunctions.checkLength(buffer.count + item.text.count)
+        buffer.append(item.json(c.arena))
+      }
+      buffer.append(UInt8(ascii: "]"))
+      return Value(buffer.copied(into: c.arena))
     }
     scalar("jsonb_path_query_first" + suffix, arguments, .jsonb, volatility, defaults: defaults) {
       (a, c) throws(SQLError) in
       let found = try JSONPathFunctions.items(a, silent: a[3].bool, c.arena, isZoned ? c.format : nil).found
-      return try JSONFunctions.result(found.first, true, c.arena)
+      return JSONRaw.value(found.first?.json(c.arena))
     }
     let name = "jsonb_path_query" + suffix
     for count in 2...4 {
@@ -41,9 +50,13 @@ extension FunctionRegistry {
           (a, c) throws(SQLError) in
           let silent = a.count > 3 && a[3].bool
           let found = try JSONPathFunctions.items(a, silent: silent, c.arena, isZoned ? c.format : nil).found
-          let arena = c.stateArena
-          return RowsIterator(
-            try found.map { (item) throws(SQLError) in [try JSONFunctions.result(item, true, arena)] })
+          var values: [Value] = []
+          var meter = StopMeter()
+          for item in found {
+            try meter.spend(16 + item.text.count)
+            values.append(Value(c.stateArena.copy(item.json(c.arena))))
+          }
+          return ValuesIterator(values)
         })
     }
   }
@@ -55,41 +68,39 @@ enum JSONPathFunctions {
   /// - Parameter format: with the zone of values that have none; nil where it may not be asked for.
   static func items(
     _ a: Arguments, silent: Bool, _ arena: Arena, _ format: TextFormat?, onlyExistence: Bool = false
-  ) throws(SQLError) -> (found: [JSON], failed: Bool) {
+  ) throws(SQLError) -> (found: [JSONItem], failed: Bool, isStrict: Bool) {
     let path = try JSONPath.of(a[1])
-    var variables = JSON.object([])
+    var variables = Bytes("{}")
     if a.count > 2 {
-      variables = try JSONFunctions.parse(a[2])
-      guard case .object = variables else {
+      variables = a[2].bytes
+      guard JSONKind(variables) == .object else {
         throw SQLError(
           .invalidParameterValue, "\"vars\" argument is not an object",
           detail: "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.")
       }
     }
-    var found: [JSON] = []
+    var executor = JSONPathExecutor(path, a[0].bytes, variables, arena, format)
     do throws(SQLError) {
-      try JSONPathExecutor.run(
-        path, try JSONFunctions.parse(a[0]), variables, arena, format, onlyExistence: onlyExistence, into: &found)
+      try executor.run(onlyExistence: onlyExistence)
     } catch {
       // Class 22 is what the document does not fit: a missing variable is the caller's mistake, and an end is an end.
       guard silent, error.state.rawValue.hasPrefix("22") else { throw error }
-      return (found, true)
+      return (executor.found, true, path.isStrict)
     }
-    return (found, false)
+    return (executor.found, false, path.isStrict)
   }
 
   static func exists(_ a: Arguments, silent: Bool, _ arena: Arena, _ format: TextFormat?) throws(SQLError) -> Value {
-    let (found, failed) = try items(a, silent: silent, arena, format, onlyExistence: true)
+    let (found, failed, isStrict) = try items(a, silent: silent, arena, format, onlyExistence: true)
     // A strict path says nothing unless all of it can be followed; a lax one ends with the first item.
-    let isStrict = try JSONPath.of(a[1]).isStrict
     return failed && (found.isEmpty || isStrict) ? .null : Value(!found.isEmpty)
   }
 
   static func matches(_ a: Arguments, silent: Bool, _ arena: Arena, _ format: TextFormat?) throws(SQLError) -> Value {
-    let (found, _) = try items(a, silent: silent, arena, format)
+    let found = try items(a, silent: silent, arena, format).found
     if found.count == 1 {
-      if case .bool(let value) = found[0] { return Value(value) }
-      if case .null = found[0] { return .null }
+      if found[0].kind == .boolean { return Value(found[0].text.count == 4) }
+      if found[0].kind == .null { return .null }
     }
     if silent { return .null }
     throw SQLError(SQLState(rawValue: "22038"), "single boolean result is expected")

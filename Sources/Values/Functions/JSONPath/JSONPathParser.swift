@@ -119,8 +119,8 @@ struct JSONPathParser {
         "trailing junk after numeric literal at or near \"\(text)\(scalar)\" of jsonpath input")
     }
     let arena = Arena(initialBytes: 64)
-    guard case .number(let normal) = try JSONText.canonical(.number(text), arena) else { return text }
-    return normal
+    defer { withExtendedLifetime(arena) {} }
+    return try TypeCodec.string(try NumericText.parse(arena.copy(text), arena), .numeric)
   }
 
   private func isLetter(_ scalar: UnicodeScalar) -> Bool {
@@ -270,7 +270,7 @@ struct JSONPathParser {
       switch token {
       case .string(let text):
         try advance()
-        return .startsWith(left, .literal(.string(text)))
+        return .startsWith(left, .literal(Array(JSONText.quoted(text).utf8)))
       case .variable(let name):
         try advance()
         return .startsWith(left, .variable(name))
@@ -337,10 +337,10 @@ struct JSONPathParser {
     switch token {
     case .string(let text):
       try advance()
-      return .literal(.string(text))
+      return .literal(Array(JSONText.quoted(text).utf8))
     case .number(let text):
       try advance()
-      return .literal(.number(text))
+      return .literal(Array(text.utf8))
     case .variable(let name):
       try advance()
       return .variable(name)
@@ -359,10 +359,9 @@ struct JSONPathParser {
       guard takeWord("unknown") else { throw unexpected() }
       return .isUnknown(inner)
     case .word(let word):
-      let constants: [String: JSON] = ["null": .null, "true": .bool(true), "false": .bool(false)]
-      if let constant = constants[word] {
+      if ["null", "true", "false"].contains(word) {
         try advance()
-        return .literal(constant)
+        return .literal(Array(word.utf8))
       }
       if takeWord("last") {
         guard subscripts > 0 else { throw JSONPathParser.syntax("LAST is allowed only in array subscripts") }

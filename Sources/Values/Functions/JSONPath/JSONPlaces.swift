@@ -4,39 +4,37 @@
 //
 // Numbers and containers begin at multiples of four.
 
+internal import Syntax
+
 struct JSONPlaces {
-  /// By the memory of their members, which copies share: equal objects have places of their own.
+  /// By the address of their text: equal objects have places of their own.
   private var places: [Int: Int] = [:]
 
-  init(_ root: JSON) {
+  init(_ root: Bytes, _ arena: Arena) throws(SQLError) {
     var end = 0
-    add(root, &end)
+    try add(root, &end, 0, arena)
   }
 
   /// The place of an object of the value; 0 for one that is not in it.
-  subscript(_ members: [(key: String, value: JSON)]) -> Int { places[Self.memory(members)] ?? 0 }
+  subscript(_ object: Bytes) -> Int { places[unsafe Int(bitPattern: object.start)] ?? 0 }
 
-  private static func memory(_ members: [(key: String, value: JSON)]) -> Int {
-    unsafe members.withUnsafeBufferPointer { Int(bitPattern: $0.baseAddress) }
-  }
-
-  private mutating func add(_ value: JSON, _ end: inout Int) {
+  private mutating func add(_ value: Bytes, _ end: inout Int, _ depth: Int, _ arena: Arena) throws(SQLError) {
+    guard depth < JSONText.depthLimit else { throw JSONText.tooDeep() }
     func align() { end = (end + 3) & ~3 }
-    switch value {
-    case .object(let members):
+    switch JSONKind(value) {
+    case .string: end += try JSONRaw.characters(value, arena).count
+    case .number:
       align()
-      places[Self.memory(members)] = end
-      end += 4 + 8 * members.count + members.reduce(0) { $0 + $1.key.utf8.count }
-      for member in members { add(member.value, &end) }
-    case .array(let elements):
+      end += Self.size(ofNumber: value.string)
+    case .null, .boolean: break
+    case let kind:
       align()
-      end += 4 + 4 * elements.count
-      for element in elements { add(element, &end) }
-    case .string(let text): end += text.utf8.count
-    case .number(let text):
-      align()
-      end += Self.size(ofNumber: text)
-    case .null, .bool, .moment: break
+      if kind == .object { places[unsafe Int(bitPattern: value.start)] = end }
+      end += 4
+      var cursor = JSONRaw.Cursor(value, kind)
+      while try cursor.next() { end += kind == .object ? 8 + (try cursor.name(arena).count) : 4 }
+      cursor = JSONRaw.Cursor(value, kind)
+      while try cursor.next() { try add(cursor.value, &end, depth + 1, arena) }
     }
   }
 
