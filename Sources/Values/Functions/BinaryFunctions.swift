@@ -8,7 +8,7 @@ extension FunctionRegistry {
   mutating func addBinary() {
     for type in [TypeID.text, .bytea] {
       scalar("md5", [type], .text) { (a, c) throws(SQLError) in
-        try BinaryFunctions.hexText(try BinaryFunctions.digest(a[0].bytes, "MD5"), c.arena)
+        try BinaryFunctions.hexText(c.arena.copy(try BinaryFunctions.digest(a[0].bytes, "MD5")), c.arena)
       }
     }
     for (name, algorithm) in [("sha224", "SHA224"), ("sha256", "SHA256"), ("sha384", "SHA384"), ("sha512", "SHA512")] {
@@ -93,13 +93,13 @@ enum BinaryFunctions {
     return Array(output.prefix(Int(length)))
   }
 
-  static func hexText(_ bytes: [UInt8], _ arena: Arena) throws(SQLError) -> Value {
+  static func hexText(_ bytes: Bytes, _ arena: Arena) throws(SQLError) -> Value {
     var buffer = ByteBuffer(capacity: bytes.count * 2)
     var meter = StopMeter()
+    let digits = Bytes("0123456789abcdef")
     for byte in bytes {
       try meter.spend()
-      buffer.append(TypeCodec.hexDigits[Int(byte >> 4)])
-      buffer.append(TypeCodec.hexDigits[Int(byte & 15)])
+      buffer.append(little: UInt16(digits[Int(byte >> 4)]) | UInt16(digits[Int(byte & 15)]) << 8)
     }
     return Value(buffer.copied(into: arena))
   }
@@ -122,8 +122,9 @@ enum BinaryFunctions {
     var buffer = ByteBuffer(capacity: bytes.count * 2 + 4)
     var meter = StopMeter()
     switch format.lowercased() {
-    case "hex": return try hexText(bytes.array, arena)
+    case "hex": return try hexText(bytes, arena)
     case "base64":
+      let alphabet = alphabet
       var line = 0
       var at = 0
       while at < bytes.count {

@@ -88,8 +88,7 @@ extension FunctionRegistry {
     }
     scalar("translate", [.citext, .citext, .text], .text) { (a, c) throws(SQLError) in
       let lower = Value(c.arena.copy(FoldedText.folded(a[1].bytes)))
-      let upper = try TextFunctions.mapped(
-        a[1].bytes, c.arena, { $0 &- 97 < 26 ? $0 & ~0x20 : $0 }, { $0.uppercaseMapping })
+      let upper = try LetterCase.upper.applied(to: a[1].bytes, c.arena)
       let first = try FoldedFunctions.call(translate, [a[0], lower, a[2]], &c)
       return try FoldedFunctions.call(translate, [first, upper, a[2]], &c)
     }

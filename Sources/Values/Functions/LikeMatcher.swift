@@ -113,15 +113,15 @@ extension FunctionRegistry {
         negator: String(negated ? op.dropFirst() : "!\(op)"[...])
       ) { (a, c) throws(SQLError) in
         guard folds else { return Value(try LikeMatcher.matches(a[0].bytes, a[1].bytes) != negated) }
-        let text = try TextFunctions.mapped(a[0].bytes, c.arena, TextScan.lower) { $0.lowercaseMapping }
-        let pattern = try TextFunctions.mapped(a[1].bytes, c.arena, TextScan.lower) { $0.lowercaseMapping }
+        let text = try LetterCase.lower.applied(to: a[0].bytes, c.arena)
+        let pattern = try LetterCase.lower.applied(to: a[1].bytes, c.arena)
         return Value(try LikeMatcher.matches(text.bytes, pattern.bytes) != negated)
       }
       // char(n) keeps its trailing blanks in LIKE.
       infix(op, .bpchar, .text, .bool) { (a, c) throws(SQLError) in
         guard folds else { return Value(try LikeMatcher.matches(a[0].bytes, a[1].bytes) != negated) }
-        let text = try TextFunctions.mapped(a[0].bytes, c.arena, TextScan.lower) { $0.lowercaseMapping }
-        let pattern = try TextFunctions.mapped(a[1].bytes, c.arena, TextScan.lower) { $0.lowercaseMapping }
+        let text = try LetterCase.lower.applied(to: a[0].bytes, c.arena)
+        let pattern = try LetterCase.lower.applied(to: a[1].bytes, c.arena)
         return Value(try LikeMatcher.matches(text.bytes, pattern.bytes) != negated)
       }
     }

@@ -40,37 +40,23 @@ extension FunctionRegistry {
       ) { (a, c) throws(SQLError) in try TextFunctions.joined([a[0].bytes, a[1].bytes], c.arena) }
       add(Operator("||", left, right, entry))
     }
-    anyText("concat", leading: []) { (parts, c) throws(SQLError) in
-      try TextFunctions.joined(parts.compactMap { $0 }, c.arena)
+    anyText("concat", leading: []) { (parts) throws(SQLError) in try parts.joined(by: .empty) }
+    anyText("concat_ws", leading: [.text]) { (parts) throws(SQLError) in
+      parts.values[0].isNull ? .null : try parts.joined(by: parts.values[0].bytes)
     }
-    anyText("concat_ws", leading: [.text]) { (parts, c) throws(SQLError) in
-      guard let separator = parts[0] else { return .null }
-      var pieces: [Bytes] = []
-      for part in parts.dropFirst() {
-        guard let part else { continue }
-        if !pieces.isEmpty { pieces.append(separator) }
-        pieces.append(part)
-      }
-      return try TextFunctions.joined(pieces, c.arena)
-    }
-    anyText("format", leading: [.text]) { (parts, c) throws(SQLError) in
-      guard let pattern = parts[0] else { return .null }
-      return try TextFunctions.format(pattern, Array(parts.dropFirst()), c.arena)
+    anyText("format", leading: [.text]) { (parts) throws(SQLError) in
+      parts.values[0].isNull ? .null : try TextFunctions.format(parts.values[0].bytes, parts, parts.arena)
     }
   }
 
-  /// A function over any number of values of any types, given as text.
+  /// A function over any number of values of any types, behind the leading ones.
   private mutating func anyText(
-    _ name: String, leading: [TypeID],
-    _ body: @escaping @Sendable ([Bytes?], inout EvaluationContext) throws(SQLError) -> Value
+    _ name: String, leading: [TypeID], _ body: @escaping @Sendable (TextArguments) throws(SQLError) -> Value
   ) {
-    let specialise: @Sendable ([SQLType]) throws(SQLError) -> ScalarFunction = { (types) throws(SQLError) in
-      ScalarFunction(name, types.map(\.id), returns: .text, .stable, strict: false) { (a, c) throws(SQLError) in
-        var parts: [Bytes?] = []
-        for index in 0..<a.count {
-          parts.append(a[index].isNull ? nil : try TypeCodec.text(a[index], types[index].id, c.arena, c.format))
-        }
-        return try body(parts, &c)
+    let specialise: @Sendable ([SQLType]) throws(SQLError) -> ScalarFunction = { (given) throws(SQLError) in
+      let types = given.map(\.id)
+      return ScalarFunction(name, types, returns: .text, .stable, strict: false) { (a, c) throws(SQLError) in
+        try body(TextArguments(values: a, types: types, skipped: leading.count, arena: c.arena, format: c.format))
       }
     }
     let unused: ScalarImplementation = { (_, _) throws(SQLError) in .null }
@@ -194,23 +180,13 @@ extension FunctionRegistry {
 
   private mutating func addRewriting() {
     scalar("upper", [.text], .text) { (a, c) throws(SQLError) in
-      try TextFunctions.mapped(a[0].bytes, c.arena, { $0 &- 97 < 26 ? $0 & 0xdf : $0 }) { $0.uppercaseMapping }
+      try LetterCase.upper.applied(to: a[0].bytes, c.arena)
     }
     scalar("lower", [.text], .text) { (a, c) throws(SQLError) in
-      try TextFunctions.mapped(a[0].bytes, c.arena, TextScan.lower) { $0.lowercaseMapping }
+      try LetterCase.lower.applied(to: a[0].bytes, c.arena)
     }
     scalar("initcap", [.text], .text) { (a, c) throws(SQLError) in
-      var result = ""
-      var inWord = false
-      var meter = StopMeter()
-      for scalar in a[0].string.unicodeScalars {
-        try meter.spend(16)
-        let isWord = scalar.properties.isAlphabetic || scalar.properties.numericType != nil
-        let mapped = inWord ? scalar.properties.lowercaseMapping : scalar.properties.uppercaseMapping
-        result += isWord && mapped.unicodeScalars.count == 1 ? mapped : String(Character(scalar))
-        inWord = isWord
-      }
-      return Value(c.arena.copy(result))
+      try LetterCase.capitalised(a[0].bytes, c.arena)
     }
     scalar("reverse", [.text], .text) { (a, c) throws(SQLError) in
       try TextFunctions.reversed(a[0].bytes, c.arena)
@@ -224,19 +200,7 @@ extension FunctionRegistry {
       try TextFunctions.replace(a[0].bytes, a[1].bytes, a[2].bytes, c.arena)
     }
     scalar("translate", [.text, .text, .text], .text) { (a, c) throws(SQLError) in
-      let to = Array(a[2].string.unicodeScalars)
-      // Of equal characters the first counts.
-      let places = Dictionary(
-        a[1].string.unicodeScalars.enumerated().map { ($1, $0) }, uniquingKeysWith: { first, _ in first })
-      var result = String.UnicodeScalarView()
-      for scalar in a[0].string.unicodeScalars {
-        guard let index = places[scalar] else {
-          result.append(scalar)
-          continue
-        }
-        if index < to.count { result.append(to[index]) }
-      }
-      return Value(c.arena.copy(String(result)))
+      try TextFunctions.translate(a[0].bytes, a[1].bytes, a[2].bytes, c.arena)
     }
     for type in [TypeID.int4, .int8] {
       scalar("to_hex", [type], .text) { (a, c) throws(SQLError) in
@@ -257,10 +221,10 @@ extension FunctionRegistry {
       }
     }
     scalar("quote_literal", [.text], .text) { (a, c) throws(SQLError) in
-      Value(c.arena.copy(TextFunctions.quotedLiteral(a[0].string)))
+      try TextFunctions.quotedLiteral(a[0].bytes, c.arena)
     }
     scalar("quote_nullable", [.text], .text, strict: false) { (a, c) throws(SQLError) in
-      Value(c.arena.copy(a[0].isNull ? "NULL" : TextFunctions.quotedLiteral(a[0].string)))
+      a[0].isNull ? Value(Bytes("NULL")) : try TextFunctions.quotedLiteral(a[0].bytes, c.arena)
     }
     for (name, isStrict) in [("quote_literal", true), ("quote_nullable", false)] {
       add(

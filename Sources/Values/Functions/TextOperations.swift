@@ -171,29 +171,35 @@ package enum TextFunctions {
     return Value(buffer.copied(into: arena))
   }
 
-  /// Case mapping: bytes where all is ASCII, else scalar by scalar (mappings to several scalars are not applied, as in C).
-  static func mapped(
-    _ text: Bytes, _ arena: Arena, _ ascii: (UInt8) -> UInt8, _ unicode: (UnicodeScalar.Properties) -> String
-  ) throws(SQLError) -> Value {
-    var buffer = ByteBuffer(capacity: text.count)
-    var isASCII = true
+  /// Puts for each character of `from` the one at its place in `to`, or nothing. Of equal characters the first counts.
+  static func translate(_ text: Bytes, _ from: Bytes, _ to: Bytes, _ arena: Arena) throws(SQLError) -> Value {
+    var ascii = [Bytes?](repeating: nil, count: 128)
+    var others: [UInt32: Bytes] = [:]
     var meter = StopMeter()
-    for byte in text {
-      try meter.spend()
-      if byte >= 0x80 {
-        isASCII = false
-        break
-      }
-      buffer.append(ascii(byte))
-    }
-    if isASCII { return Value(buffer.copied(into: arena)) }
-    var result = String.UnicodeScalarView()
-    for scalar in text.string.unicodeScalars {
+    var (at, rest) = (0, to)
+    while at < from.count {
       try meter.spend(16)
-      let mapping = unicode(scalar.properties).unicodeScalars
-      result.append(mapping.count == 1 ? mapping.first! : scalar)
+      let (value, next) = from.scalar(at: at)
+      let new = rest.isEmpty ? rest : rest.prefix(rest.scalar(at: 0).next)
+      if value < 128 { ascii[Int(value)] = ascii[Int(value)] ?? new } else { others[value] = others[value] ?? new }
+      (at, rest) = (next, rest.dropFirst(new.count))
     }
-    return Value(arena.copy(String(result)))
+    var buffer = ByteBuffer(capacity: text.count)
+    var copied = 0
+    at = 0
+    while at < text.count {
+      try meter.spend(4)
+      let (value, next) = text.scalar(at: at)
+      if let new = value < 128 ? ascii[Int(value)] : others[value] {
+        buffer.append(text[copied..<at])
+        buffer.append(new)
+        try checkLength(buffer.count)
+        copied = next
+      }
+      at = next
+    }
+    buffer.append(text.dropFirst(copied))
+    return Value(buffer.copied(into: arena))
   }
 
   /// The characters from the last to the first.
@@ -212,26 +218,45 @@ package enum TextFunctions {
   }
 
   package static func quotedLiteral(_ text: String) -> String {
-    var result = text.contains("\\") ? "E'" : "'"
-    for character in text.unicodeScalars {
-      if character == "'" || character == "\\" { result.unicodeScalars.append(character) }
-      result.unicodeScalars.append(character)
-    }
-    return result + "'"
+    var buffer = ByteBuffer(capacity: text.utf8.count + 8)
+    Bytes.with(text) { quote(literal: $0, into: &buffer) }
+    return buffer.string
   }
 
   package static func quotedIdentifier(_ text: String) -> String {
-    let bytes = Array(text.utf8)
-    let isPlain =
-      !bytes.isEmpty && (bytes[0] &- 97 < 26 || bytes[0] == 95)
-      && bytes.allSatisfy { $0 &- 97 < 26 || $0 == 95 || TextScan.isDigit($0) } && !reservedWords.contains(text)
-    if isPlain { return text }
-    var result = "\""
-    for character in text.unicodeScalars {
-      if character == "\"" { result += "\"" }
-      result.unicodeScalars.append(character)
+    var buffer = ByteBuffer(capacity: text.utf8.count + 8)
+    Bytes.with(text) { quote(identifier: $0, into: &buffer) }
+    return buffer.string
+  }
+
+  static func quotedLiteral(_ text: Bytes, _ arena: Arena) throws(SQLError) -> Value {
+    var buffer = ByteBuffer(capacity: text.count + 8)
+    quote(literal: text, into: &buffer)
+    try checkLength(buffer.count)
+    return Value(buffer.copied(into: arena))
+  }
+
+  private static func quote(literal text: Bytes, into buffer: inout ByteBuffer) {
+    if text.firstIndex(of: 0x5c as UInt8) != nil { buffer.append(UInt8(ascii: "E")) }
+    buffer.append(UInt8(ascii: "'"))
+    for byte in text {
+      if byte == UInt8(ascii: "'") || byte == 0x5c { buffer.append(byte) }
+      buffer.append(byte)
     }
-    return result + "\""
+    buffer.append(UInt8(ascii: "'"))
+  }
+
+  private static func quote(identifier text: Bytes, into buffer: inout ByteBuffer) {
+    let isPlain =
+      !text.isEmpty && !TextScan.isDigit(text[0])
+      && text.allSatisfy { $0 &- 97 < 26 || $0 == 95 || TextScan.isDigit($0) } && !reservedWords.contains(text.string)
+    if isPlain { return buffer.append(text) }
+    buffer.append(0x22 as UInt8)
+    for byte in text {
+      if byte == 0x22 { buffer.append(byte) }
+      buffer.append(byte)
+    }
+    buffer.append(0x22 as UInt8)
   }
 
   /// Words that are not identifiers without quotes.
@@ -250,8 +275,8 @@ package enum TextFunctions {
     """.split(separator: " ").map(String.init))
 
   /// format('%s %I %L %1$s %-10s', …).
-  static func format(_ pattern: Bytes, _ values: [Bytes?], _ arena: Arena) throws(SQLError) -> Value {
-    var buffer = ByteBuffer(capacity: pattern.count + 32)
+  static func format(_ pattern: Bytes, _ values: TextArguments, _ arena: Arena) throws(SQLError) -> Value {
+    var buffer = ByteBuffer(capacity: pattern.count + 96)
     var at = 0
     var next = 0
     func fail(_ message: String, hint: String? = nil) -> SQLError {
@@ -302,7 +327,7 @@ package enum TextFunctions {
           at = stop + 1
         }
         guard next < values.count else { throw fail("too few arguments for format()") }
-        let number = try values[next].map { (text) throws(SQLError) in
+        let number = try values.text(next).map { (text) throws(SQLError) in
           try TypeCodec.parseInt(text, Int64(Int32.min), Int64(Int32.max), "integer")
         }
         width = Int(number ?? 0)
@@ -323,19 +348,68 @@ package enum TextFunctions {
       let index = position ?? next
       guard index < values.count else { throw fail("too few arguments for format()") }
       next = index + 1
-      let text: String
-      switch (kind, values[index]) {
-      case (UInt8(ascii: "s"), let value): text = value?.string ?? ""
-      case (UInt8(ascii: "L"), let value): text = value.map { quotedLiteral($0.string) } ?? "NULL"
-      case (_, nil): throw SQLError(SQLState(rawValue: "22004"), "null values cannot be formatted as an SQL identifier")
-      case (_, let value?): text = quotedIdentifier(value.string)
+      let start = buffer.count
+      if kind == UInt8(ascii: "s") {
+        try values.write(index, into: &buffer)
+      } else if let text = try values.text(index) {
+        if kind == UInt8(ascii: "L") {
+          quote(literal: text, into: &buffer)
+        } else {
+          quote(identifier: text, into: &buffer)
+        }
+      } else if kind == UInt8(ascii: "L") {
+        buffer.append("NULL" as StaticString)
+      } else {
+        throw SQLError(SQLState(rawValue: "22004"), "null values cannot be formatted as an SQL identifier")
       }
-      let missing = max(0, width - text.unicodeScalars.count)
-      try checkLength(buffer.count + missing + text.utf8.count)
+      let missing = width == 0 ? 0 : max(0, width - TextScan.characterCount(buffer.bytes.dropFirst(start)))
+      try checkLength(buffer.count + missing)
+      guard missing > 0 else { continue }
+      let text = arena.copy(buffer.bytes.dropFirst(start))
+      buffer.truncate(to: start)
       if !alignLeft { buffer.append(repeating: 32, count: missing) }
       buffer.append(text)
       if alignLeft { buffer.append(repeating: 32, count: missing) }
     }
+    return Value(buffer.copied(into: arena))
+  }
+}
+
+/// Arguments of any types that count by their text, which is made where it is needed.
+struct TextArguments {
+  let values: Arguments
+  let types: [TypeID]
+  /// How many arguments come before them.
+  let skipped: Int
+  let arena: Arena
+  let format: TextFormat
+
+  var count: Int { values.count - skipped }
+
+  func text(_ index: Int) throws(SQLError) -> Bytes? {
+    let (value, type) = (values[skipped + index], types[skipped + index])
+    if value.isNull { return nil }
+    return type == .text ? value.bytes : try TypeCodec.text(value, type, arena, format)
+  }
+
+  /// Nothing for a null.
+  func write(_ index: Int, into buffer: inout ByteBuffer) throws(SQLError) {
+    let value = values[skipped + index]
+    guard !value.isNull else { return }
+    try TextFunctions.checkLength(buffer.count + value.bytes.count)
+    try TypeCodec.format(value, types[skipped + index], into: &buffer, format)
+  }
+
+  /// Those that are not null.
+  func joined(by separator: Bytes) throws(SQLError) -> Value {
+    var buffer = ByteBuffer(capacity: 128)
+    var isFirst = true
+    for index in 0..<count where !values[skipped + index].isNull {
+      if !isFirst { buffer.append(separator) }
+      isFirst = false
+      try write(index, into: &buffer)
+    }
+    try TextFunctions.checkLength(buffer.count)
     return Value(buffer.copied(into: arena))
   }
 }

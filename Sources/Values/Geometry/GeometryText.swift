@@ -163,7 +163,7 @@ private struct GeometryReader {
   private mutating func number() throws(SQLError) -> Double {
     skipSpace()
     let start = at
-    while at < text.count, !TextScan.isSpace(next), !",()[]{}<>".utf8.contains(next) { at += 1 }
+    while at < text.count, !TextScan.isSpace(next), Bytes(",()[]{}<>").firstIndex(of: next) == nil { at += 1 }
     let written = text[start..<at]
     skipSpace()
     do throws(SQLError) { return try TypeCodec.parseDouble(written, isReal: false) } catch {

@@ -77,6 +77,7 @@ enum ArrayText {
           declared.isEmpty
             ? "Array value must start with \"{\" or dimension information." : "Array contents must start with \"{\".")
       }
+      values.reserveCapacity(16)
       try level(0)
       skipSpace()
       guard at == text.count else { throw malformed(text, "Junk after closing right brace.") }
@@ -174,7 +175,7 @@ enum ArrayText {
         if kept == 0 {
           throw malformed(text, "Unexpected \"\(current.map { String(UnicodeScalar($0)) } ?? "}")\" character.")
         }
-        if kept == 4, buffer.string.lowercased() == "null" {
+        if kept == 4, TextScan.lower(buffer[0]) == UInt8(ascii: "n"), buffer.string.lowercased() == "null" {
           values.append(.null)
           return
         }

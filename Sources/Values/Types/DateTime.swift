@@ -16,26 +16,27 @@ package enum DateTime {
 
   // MARK: Input
 
-  /// `YYYY-MM-DD`, and with a time `YYYY-MM-DD HH:MM:SS[.ffffff][+HH[:MM]]`, in exactly this form: what programs send.
+  /// `YYYY-MM-DD`, and with a time `YYYY-MM-DD HH:MM[:SS[.ffffff]][Z|+HH[:MM]]`, in exactly this form: what programs send.
   /// Nil for everything else, which the general reader takes.
   private static func plain(_ text: Bytes, withTime: Bool) -> (day: Int64, time: Int64, offset: Int?)? {
     func two(_ at: Int) -> Int? {
       let (a, b) = (text[at] &- 48, text[at + 1] &- 48)
       return a < 10 && b < 10 ? Int(a) * 10 + Int(b) : nil
     }
-    guard text.count == 10 || (withTime && text.count >= 19 && text.count <= 32), text[4] == 45, text[7] == 45,
+    guard text.count == 10 || (withTime && text.count >= 16 && text.count <= 32), text[4] == 45, text[7] == 45,
       let century = two(0), let years = two(2), let month = two(5), let day = two(8), month >= 1, month <= 12, day >= 1
     else { return nil }
     let year = century * 100 + years
     guard year > 0, day <= Calendar.daysInMonth(year, month) else { return nil }
     let days = Int64(Calendar.days(CivilDate(year: year, month: month, day: day)))
     if text.count == 10 { return (days, 0, nil) }
-    guard text[10] == 32 || text[10] == 84, text[13] == 58, text[16] == 58, let hour = two(11), let minute = two(14),
-      let second = two(17), hour < 24, minute < 60, second < 60
+    let hasSeconds = text.count >= 19 && text[16] == 58
+    guard text[10] == 32 || text[10] == 84, text[13] == 58, let hour = two(11), let minute = two(14),
+      let second = hasSeconds ? two(17) : 0, hour < 24, minute < 60, second < 60
     else { return nil }
     var micros = 0
-    var at = 19
-    if at < text.count, text[at] == 46 {
+    var at = hasSeconds ? 19 : 16
+    if hasSeconds, at < text.count, text[at] == 46 {
       at += 1
       var unit = 100_000
       while at < text.count, text[at] &- 48 < 10, unit > 0 {
@@ -47,6 +48,7 @@ package enum DateTime {
     }
     let time = Int64(hour * 3600 + minute * 60 + second) * 1_000_000 + Int64(micros)
     if at == text.count { return (days, time, nil) }
+    if at + 1 == text.count, text[at] == UInt8(ascii: "Z") { return (days, time, 0) }
     guard text[at] == 43 || text[at] == 45, text.count == at + 3 || (text.count == at + 6 && text[at + 3] == 58),
       let hours = two(at + 1), hours <= 15, let minutes = text.count == at + 3 ? 0 : two(at + 4), minutes < 60
     else { return nil }

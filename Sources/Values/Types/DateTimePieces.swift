@@ -37,6 +37,7 @@ struct DateTimePiece {
   /// The pieces of `text`; nil where something stands that no date, time or interval has.
   static func split(_ text: Bytes) -> [DateTimePiece]? {
     var pieces: [DateTimePiece] = []
+    pieces.reserveCapacity(8)
     var at = 0
     func byte(_ index: Int) -> UInt8 { index < text.count ? text[index] : 0 }
     func run(_ start: Int, _ isPart: (UInt8) -> Bool) -> Int {
@@ -135,7 +136,7 @@ enum DateTimeWord: Equatable {
 
   enum Label { case julian, year, month, day, hour, minute, second }
 
-  static func named(_ word: String) -> DateTimeWord? { all[String(word.prefix(10))] }
+  static func named(_ word: String) -> DateTimeWord? { all[word.utf8.count <= 10 ? word : String(word.prefix(10))] }
 
   private static let all: [String: DateTimeWord] = {
     var words: [String: DateTimeWord] = [

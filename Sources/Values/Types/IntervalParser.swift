@@ -15,7 +15,7 @@ extension Interval {
 }
 
 private struct IntervalParser {
-  enum Unit {
+  enum Unit: UInt8 {
     case microsecond, millisecond, second, minute, hour, day, week, month, year, decade, century, millennium
   }
 
@@ -63,10 +63,12 @@ private struct IntervalParser {
       && !pieces.dropFirst().contains(where: hasSign)
     var isUnitOpen = true
     var isAgo = false
-    var seen: Set<Unit> = []
-    func take(_ units: Set<Unit>) throws(SQLError) {
-      guard seen.isDisjoint(with: units) else { throw invalid() }
-      seen.formUnion(units)
+    // A bit for each unit.
+    var seen = 0
+    func take(_ unit: Unit, downTo last: Unit? = nil) throws(SQLError) {
+      let bits = 2 << unit.rawValue - 1 << (last ?? unit).rawValue
+      guard seen & bits == 0 else { throw invalid() }
+      seen |= bits
     }
     for piece in pieces.reversed() {
       let isNegative = piece.isNegative || allNegative
@@ -76,7 +78,7 @@ private struct IntervalParser {
         if word == "ago" {
           isAgo = true
           isUnitOpen = false
-        } else if let named = IntervalParser.units[String(word.prefix(10))] {
+        } else if let named = IntervalParser.units[word.utf8.count <= 10 ? word : String(word.prefix(10))] {
           unit = named
           isUnitOpen = false
         } else {
@@ -86,7 +88,7 @@ private struct IntervalParser {
       case _ where piece.isClock:
         // As in PostgreSQL, a time replaces the parts of days that stand behind it.
         micros = (isNegative ? -1 : 1) * (try clock(piece.text))
-        try take([.hour, .minute, .second, .millisecond, .microsecond])
+        try take(.hour, downTo: .microsecond)
         unit = .day
         isUnitOpen = false
       case .time, .signed, .date, .number:
@@ -94,7 +96,7 @@ private struct IntervalParser {
         isUnitOpen = false
         if let years = try yearsAndMonths(piece.text) {
           months += isNegative ? -years : years
-          try take([.month])
+          try take(.month)
           unit = .month
           continue
         }
@@ -103,10 +105,10 @@ private struct IntervalParser {
         add(isNegative ? -whole : whole, isNegative ? -fraction : fraction, unit)
         // Before hours a number without a unit is days.
         if unit == .hour { self.unit = .day }
-        try take(unit == .second && fraction != 0 ? [.second, .millisecond, .microsecond] : [unit])
+        try take(unit, downTo: unit == .second && fraction != 0 ? .microsecond : nil)
       }
     }
-    guard !seen.isEmpty else { throw invalid() }
+    guard seen != 0 else { throw invalid() }
     if isAgo { (months, days, micros) = (-months, -days, -micros) }
   }
 
@@ -171,14 +173,20 @@ private struct IntervalParser {
   /// hh:mm[:ss[.f]], or mm:ss[.f] where the type has no hours or there is a fraction.
   private func clock(_ text: Bytes) throws(SQLError) -> Int128 {
     let point = text.firstIndex(of: UInt8(ascii: ".")) ?? text.count
-    let parts = text.prefix(point).string.split(separator: ":", omittingEmptySubsequences: false)
-    guard parts.count == 2 || parts.count == 3,
-      parts.allSatisfy({ $0.utf8.allSatisfy(TextScan.isDigit) && !$0.isEmpty })
-    else { throw invalid() }
-    var numbers = parts.map { Int64($0) ?? Int64.max }
-    if numbers.count == 2 {
-      let isMinutes = point < text.count || range == Interval.Field.minute | Interval.Field.second
-      numbers = isMinutes ? [0] + numbers : numbers + [0]
+    var (numbers, count) = (SIMD3<Int64>.zero, 1)
+    var hasDigit = false
+    for byte in text.prefix(point) {
+      if TextScan.isDigit(byte) {
+        numbers[count - 1] = min(numbers[count - 1] * 10 + Int64(byte - 48), 1 << 42)
+      } else {
+        guard byte == UInt8(ascii: ":"), hasDigit, count < 3 else { throw invalid() }
+        count += 1
+      }
+      hasDigit = TextScan.isDigit(byte)
+    }
+    guard hasDigit, count >= 2 else { throw invalid() }
+    if count == 2, point < text.count || range == Interval.Field.minute | Interval.Field.second {
+      numbers = SIMD3(0, numbers[0], numbers[1])
     }
     let (_, fraction) = point < text.count ? try number(text.dropFirst(point)) : (0, 0)
     guard numbers[0] < 1 << 42, numbers[1] < 60, numbers[2] <= 60 else { throw outOfRange() }

@@ -79,6 +79,7 @@ struct NetworkAddress: Equatable {
 
   /// - Throws: invalid_text_representation (22P02).
   static func parse(_ text: Bytes, isCidr: Bool) throws(SQLError) -> NetworkAddress {
+    if let host = host(text) ?? v6Host(text) { return host }
     let written = text.string
     guard let parsed = written.utf8.contains(UInt8(ascii: ":")) ? v6(written) : v4(written, isCidr: isCidr) else {
       throw SQLError(.invalidText, "invalid input syntax for type \(isCidr ? "cidr" : "inet"): \"\(written)\"")
@@ -88,6 +89,46 @@ struct NetworkAddress: Equatable {
         .invalidText, "invalid cidr value: \"\(written)\"", detail: "Value has bits set to right of mask.")
     }
     return parsed
+  }
+
+  /// Four numbers and nothing else, which is what nearly all addresses are.
+  private static func host(_ text: Bytes) -> NetworkAddress? {
+    guard text.count <= 15 else { return nil }
+    var (address, at) = (0, 0)
+    for index in 0..<4 {
+      guard let (octet, end) = TextScan.unsignedInt(text, at, limit: 255),
+        index == 3 ? end == text.count : end < text.count && text[end] == UInt8(ascii: ".")
+      else { return nil }
+      (address, at) = (address << 8 | octet, end + 1)
+    }
+    return NetworkAddress(isV6: false, bits: 32, address: UInt128(address))
+  }
+
+  /// The same of words with colons between them.
+  private static func v6Host(_ text: Bytes) -> NetworkAddress? {
+    // The words before `::`, in their places, and those behind it.
+    var (head, tail) = (UInt128?.none, UInt128.zero)
+    var (at, count) = (0, 0)
+    func takeGap() -> Bool {
+      guard head == nil, at + 1 < text.count, text[at] == 58, text[at + 1] == 58 else { return false }
+      (head, tail, at) = (tail << (128 - 16 * count), 0, at + 2)
+      return true
+    }
+    _ = takeGap()
+    while at < text.count, count < 8 {
+      let start = at
+      var word: UInt128 = 0
+      while at < min(text.count, start + 4), let digit = TextScan.hexValue(text[at]) {
+        (word, at) = (word << 4 | UInt128(digit), at + 1)
+      }
+      guard at > start else { return nil }
+      (tail, count) = (tail << 16 | word, count + 1)
+      if at == text.count || takeGap() { continue }
+      guard text[at] == 58, at + 1 < text.count else { return nil }
+      at += 1
+    }
+    guard at == text.count, (head == nil) == (count == 8) else { return nil }
+    return NetworkAddress(isV6: true, bits: 128, address: (head ?? 0) | tail)
   }
 
   /// Digits alone, up to a limit.
@@ -173,7 +214,15 @@ struct NetworkAddress: Equatable {
   // MARK: Writing
 
   /// The address alone.
-  var host: String { isV6 ? v6Text : octets.map(String.init).joined(separator: ".") }
+  var host: String {
+    if isV6 { return v6Text }
+    var buffer = ByteBuffer(capacity: 16)
+    for shift in stride(from: 24, through: 0, by: -8) {
+      buffer.append(decimal: UInt64(truncatingIfNeeded: address) >> shift & 255)
+      if shift > 0 { buffer.append(UInt8(ascii: ".")) }
+    }
+    return buffer.string
+  }
   /// With the prefix, where it is not the whole address or `always`.
   func text(always: Bool) -> String { always || bits != width ? "\(host)/\(bits)" : host }
 
@@ -192,7 +241,16 @@ struct NetworkAddress: Equatable {
 
   private var v6Text: String {
     let words = self.words
-    func hex(_ range: Range<Int>) -> String { words[range].map { String($0, radix: 16) }.joined(separator: ":") }
+    func hex(_ range: Range<Int>) -> String {
+      var buffer = ByteBuffer(capacity: 40)
+      for index in range {
+        if index > range.lowerBound { buffer.append(UInt8(ascii: ":")) }
+        for shift in stride(from: 12, through: 0, by: -4) where shift == 0 || words[index] >> shift != 0 {
+          buffer.append(TypeCodec.hexDigits[Int(words[index] >> shift & 15)])
+        }
+      }
+      return buffer.string
+    }
     guard let gap = NetworkAddress.gap(words[...]) else { return hex(0..<8) }
     let hasV4 = gap.lowerBound == 0 && (gap.count == 6 || gap.count == 5 && words[5] == 0xffff)
     guard hasV4 else { return hex(0..<gap.lowerBound) + "::" + hex(gap.upperBound..<8) }

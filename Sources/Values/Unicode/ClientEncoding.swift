@@ -60,6 +60,7 @@ package struct ClientEncoding: Sendable {
   /// - Parameter role: "source", "destination" or nothing, for the error.
   /// - Throws: invalid_parameter_value (22023), undefined_function (42883).
   static func given(_ name: String, _ role: String = "") throws(SQLError) -> ClientEncoding? {
+    if name == "UTF8" || name == "utf8" || name == "UTF-8" { return nil }
     guard let normal = normalName(name) else {
       throw SQLError(.invalidParameterValue, "invalid \(role)encoding name \"\(name)\"")
     }
