@@ -182,12 +182,8 @@ final class AggregateRunner {
   }
 
   private func sorted(_ store: RowStore) throws(SQLError) -> [Int32] {
-    var rows = (0..<store.count).map { Int32(truncatingIfNeeded: $0) }
-    try rows.sortUnlessStopped { a, b in
-      let result = compare(store, Int(a), Int(b))
-      return result == 0 ? a < b : result < 0
-    }
-    return rows
+    let first = orderKeys.isEmpty ? 0 : arguments.count
+    return try RowOrder.sorted(store, by: orders, columns: orders.indices.map { first + $0 }) { compare(store, $0, $1) }
   }
 
   /// Moves the rows of groups that have many to disk.

@@ -10,19 +10,36 @@ internal import Syntax
 
 /// The numbers by which rows are sorted.
 struct RowOrder {
-  struct Entry {
+  private struct Entry {
     var prefix: UInt64
     var second: UInt64
     var row: Int32
   }
-  var entries: [Entry] = []
+  private var entries: [Entry] = []
   /// For fewer a comparison is quicker than its preparation.
   private static let leastCount = 128
+
+  /// The rows of `store` in the order of some columns; equal ones stay in the order in which they came.
+  static func sorted(
+    _ store: RowStore, by orders: [KeyOrder], columns: [Int], _ compare: (Int, Int) -> Int
+  ) throws(SQLError) -> [Int32] {
+    // The second key's prefix decides where the first is one value for many rows: most ties need no look at the rows.
+    let hasSecond = orders.count > 1 && orders[0].hasWholePrefix
+    var order = RowOrder()
+    order.entries.reserveCapacity(store.count)
+    for row in 0..<store.count {
+      order.entries.append(
+        Entry(
+          prefix: orders.isEmpty ? 0 : orders[0].prefix(store.value(row, columns[0])),
+          second: hasSecond ? orders[1].prefix(store.value(row, columns[1])) : 0, row: Int32(truncatingIfNeeded: row)))
+    }
+    return try order.rows(isDecided: orders.count <= 2 && orders.allSatisfy(\.hasWholePrefix), compare)
+  }
 
   /// The rows in order; `compare` decides between those whose numbers are equal, then the number of the row.
   ///
   /// - Parameter isDecided: whether rows are equal if their numbers are, but for those next to the nulls'.
-  mutating func rows(isDecided: Bool, _ compare: (Int, Int) -> Int) throws(SQLError) -> [Int32] {
+  private mutating func rows(isDecided: Bool, _ compare: (Int, Int) -> Int) throws(SQLError) -> [Int32] {
     func isBefore(_ a: Entry, _ b: Entry) -> Bool {
       if a.prefix != b.prefix { return a.prefix < b.prefix }
       if a.second != b.second, !a.prefix.isNextToNulls { return a.second < b.second }

@@ -49,18 +49,7 @@ struct SortLayout {
 
   /// The rows of `store` in order; equal ones stay in the order in which they came.
   func sorted(_ store: RowStore) throws(SQLError) -> [Int32] {
-    // The second key's prefix decides where the first is one value for many rows: most ties need no look at the rows.
-    let hasSecond = orders.count > 1 && orders[0].hasWholePrefix
-    var order = RowOrder()
-    order.entries.reserveCapacity(store.count)
-    for row in 0..<store.count {
-      order.entries.append(
-        RowOrder.Entry(
-          prefix: orders[0].prefix(store.value(row, columns[0])),
-          second: hasSecond ? orders[1].prefix(store.value(row, columns[1])) : 0, row: Int32(truncatingIfNeeded: row)))
-    }
-    let isDecided = orders.count <= 2 && orders.allSatisfy(\.hasWholePrefix)
-    return try order.rows(isDecided: isDecided) { compare(store, $0, $1) }
+    try RowOrder.sorted(store, by: orders, columns: columns) { compare(store, $0, $1) }
   }
 }
 

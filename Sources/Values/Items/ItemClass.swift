@@ -189,7 +189,7 @@ extension ItemClass {
       KeyCodec.appendValue(number, .numeric, &buffer)
       return bounded(buffer)
     case .bool(let value): return [value ? 7 : 6]
-    case .null, .array, .object, .moment: return [5]
+    case .null, .array, .object: return [5]
     }
   }
 

@@ -47,7 +47,7 @@ extension JSON {
   func forEach(_ parts: JSONParts, _ body: (String) throws(SQLError) -> Void) throws(SQLError) {
     guard !StackGuard.isLow else { throw SQLError(.tooComplex, "the document is nested too deeply") }
     switch self {
-    case .null, .moment: break
+    case .null: break
     case .bool(let value): if parts.contains(.boolean) { try body(value ? "true" : "false") }
     case .number(let text): if parts.contains(.numeric) { try body(text) }
     case .string(let text): if parts.contains(.string) { try body(text) }

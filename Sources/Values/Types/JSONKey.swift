@@ -20,7 +20,6 @@ enum JSONKey {
     switch json {
     case .null: buffer.append(Mark.null.rawValue)
     case .string(let text): append(text, .string, &buffer)
-    case .moment(let moment): append(moment.text, .string, &buffer)
     case .number(let digits):
       buffer.append(Mark.number.rawValue)
       let number = try? Bytes.with(digits) { (bytes) throws(SQLError) in try NumericText.parse(bytes, arena) }

@@ -15,8 +15,6 @@ package indirect enum JSON: Sendable {
   case array([JSON])
   /// Members in the order of the text (json) or canonical order (jsonb).
   case object([(key: String, value: JSON)])
-  /// Nothing makes it any more: paths have `JSONItem`.
-  case moment(JSONMoment)
 }
 
 package enum JSONText {
@@ -51,7 +49,6 @@ package enum JSONText {
     case .bool(let value): buffer.append(value ? "true" as StaticString : "false" as StaticString)
     case .number(let text): buffer.append(text)
     case .string(let text): writeString(text, into: &buffer)
-    case .moment(let moment): writeString(moment.text, into: &buffer)
     case .array(let items):
       buffer.append(UInt8(ascii: "["))
       for (index, item) in items.enumerated() {

@@ -188,7 +188,6 @@ package struct StableHash {
       case .null: add((seed ?? 0) &+ 1)
       case .bool(let isTrue): add(seed.map { word(isTrue ? 1 : 0, seed: $0) } ?? (isTrue ? 2 : 4))
       case .string(let string): add(text(string))
-      case .moment(let moment): add(text(moment.text))
       case .number(let digits):
         let number = Bytes.with(Array(digits.utf8)) { try? NumericText.parse($0, arena) }
         add(number.map { numeric($0, seed: seed) } ?? 0)
