@@ -30,3 +30,20 @@ INSERT INTO noted SELECT i, i FROM generate_series(1, 20000) i;
 
 -- 10 an array that is filled element by element
 SELECT primes(100000);
+
+-- 11 regular expressions
+SELECT count(*) FILTER (WHERE t ~* 'USER[0-9]*77@'), sum(length(regexp_replace(t, '[0-9]+', '#', 'g')))
+FROM (SELECT 'user' || i || '@example.com' AS t FROM generate_series(1, 50000) i) s;
+
+-- 12 dates and numbers by templates
+SELECT count(DISTINCT to_char(timestamp '2024-01-01' + i * interval '7 minutes', 'YYYY-MM-DD')), max(to_char(i, '999G999D00'))
+FROM generate_series(1, 100000) i;
+
+-- 13 documents that are built, edited and asked
+SELECT count(*), sum(length((d || '{"seen": true}') - 'name' ->> 'tags'))
+FROM (SELECT jsonb_build_object('id', i, 'name', 'n' || i, 'tags', ARRAY[i % 7, i % 11]) AS d FROM generate_series(1, 50000) i OFFSET 0) s
+WHERE d @? '$.tags[*] ? (@ > 5)';
+
+-- 14 roots, logarithms and percentiles
+SELECT round(sum(sqrt(i / 7.0) + ln(i / 7.0)), 6), round(stddev(i / 7.0), 6), percentile_disc(0.99) WITHIN GROUP (ORDER BY i % 999)
+FROM generate_series(1, 20000) i;

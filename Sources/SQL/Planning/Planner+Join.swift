@@ -191,10 +191,10 @@ extension Planner {
     }
   }
 
-  /// Whether the join's condition gives every column of a unique key.
+  /// Whether the join's condition gives every column of a unique key. That of a table with members may not hold for all of them.
   private func hasOnePartner(_ leaf: JoinLeaf) -> Bool {
     guard let scan = leaf.plan.scannedTable, scan.asOf == nil, !leaf.on.contains(where: \.callsVolatile),
-      scan.isOnly || scan.table.isPartitioned || !binder.catalog.hasMembers(scan.table)
+      scan.isOnly || !binder.catalog.hasMembers(scan.table)
     else { return false }
     let known = KeyConditions.find(leaf.on.map(\.withoutRelabelledOperands), own: leaf.slots) { self.slots($0) }
     return scan.table.indexes.contains { index in
