@@ -236,7 +236,10 @@ package struct KeyNames: Sendable {
       }
       if !top.isEmpty {
         let isThrough = high.1.first == KeyCodec.afterAll || high.1.first == 0
-        parts.append("\(tail(top.count)) \(isThrough ? "<=" : "<") \(list(top))")
+        // An interval without an upper end stops before the nulls.
+        if isThrough || top != ["NULL"] || low.isEmpty {
+          parts.append("\(tail(top.count)) \(isThrough ? "<=" : "<") \(list(top))")
+        }
       }
       return parts.isEmpty ? "all rows" : parts.joined(separator: " and ")
     }

@@ -1,8 +1,8 @@
 internal import Syntax
 internal import Values
 
-/// `x = ANY (array)` and `x <> ALL (array)` of an array that is the same for all rows: it is computed once in an execution, and
-/// its elements are hashed.
+/// `x = ANY (array)` and `x <> ALL (array)` of an array that is the same for all rows: where many rows
+/// ask, its elements are hashed, once in an execution.
 final class ElementSet: @unchecked Sendable {
   // Unchecked: it is called by the condition of one operator, which one thread at a time runs.
   private let array: CompiledExpression
@@ -12,8 +12,13 @@ final class ElementSet: @unchecked Sendable {
   /// Nil: the array is null.
   private var elements: RowSet?
   private var hasNull = false
+  /// Of this execution; the first ones go along the array, which takes less than to hash it.
+  private var questions = 0
+  private let order: ValueOrder
+  private static let plainQuestions = 8
 
-  private init(_ array: TypedExpression, of type: SQLType) throws(SQLError) {
+  private init(_ array: TypedExpression, of type: SQLType, _ order: ValueOrder) throws(SQLError) {
+    self.order = order
     self.array = try CompiledExpression(array)
     self.type = type
   }
@@ -27,9 +32,9 @@ final class ElementSet: @unchecked Sendable {
       guard case .quantified(let subject, let array, let comparison, let isAll) = part.node,
         let element = array.type.element, KeyConditions.isCompatible(element, with: subject.type.id),
         comparison.comparison(subject.type.id, element) == (isAll ? .notEqual : .equal),
-        ValueOrder(subject.type.id) != nil, isSteady(array, state)
+        let order = ValueOrder(subject.type.id), isSteady(array, state)
       else { return part }
-      let set = try ElementSet(array, of: subject.type)
+      let set = try ElementSet(array, of: subject.type, order)
       let function = ScalarFunction("any", [subject.type.id], returns: .bool, .stable, strict: false) {
         (a, c) throws(SQLError) in
         try set.contains(a[0], &c).map { Value($0 != isAll) } ?? .sqlNull
@@ -55,12 +60,32 @@ final class ElementSet: @unchecked Sendable {
   /// Nil where that is not known.
   private func contains(_ value: Value, _ context: inout EvaluationContext) throws(SQLError) -> Bool? {
     let state = try ExecutionState.of(context)
-    if unsafe generation != state.generation { try fill(state, &context) }
+    if unsafe generation != state.generation { (generation, questions) = (unsafe state.generation, 0) }
+    if questions < Self.plainQuestions {
+      questions += 1
+      return try search(try array.value(state.frame, &context), for: value)
+    }
+    if questions == Self.plainQuestions {
+      try fill(state, &context)
+      questions += 1
+    }
     guard let elements else { return nil }
     if elements.store.count == 0, !hasNull { return false }
     if value.isNull { return nil }
     probe[0] = value
     return elements.find(probe) != nil ? true : hasNull ? nil : false
+  }
+
+  private func search(_ array: Value, for value: Value) throws(SQLError) -> Bool? {
+    guard !array.isNull else { return nil }
+    let view = try ArrayView(array.bytes)
+    if value.isNull { return view.count == 0 ? false : nil }
+    var isKnown = true
+    for index in 0..<view.count {
+      let element = try view.value(index)
+      if element.isNull { isKnown = false } else if order.equal(element, value) { return true }
+    }
+    return isKnown ? false : nil
   }
 
   private func fill(_ state: ExecutionState, _ context: inout EvaluationContext) throws(SQLError) {
@@ -80,6 +105,5 @@ final class ElementSet: @unchecked Sendable {
       }
       elements = set
     }
-    generation = unsafe state.generation
   }
 }

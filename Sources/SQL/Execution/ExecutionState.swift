@@ -142,7 +142,7 @@ final class ExecutionState: EvaluationHost {
   let parameters: ValueBuffer
   /// Whether a part of it locks rows.
   var takesLocks = false
-  /// Whether functions of the user's may write while it runs: it reads what was before it.
+  /// Whether it, or a function of the user's, may write what it reads later: it reads what was before it.
   var isViewed = false
   /// What waits for its end.
   let checks = PendingChecks()

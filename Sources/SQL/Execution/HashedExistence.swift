@@ -39,8 +39,11 @@ final class HashedExistence {
       let rows = if let source { source } else { try build(planned.plan) }
       source = rows
       evaluator.refresh()
-      keys = try read(rows, evaluator)
-      rows.close()
+      defer { rows.close() }
+      // A value that does not convert may lie in a row that nobody asks about.
+      do throws(SQLError) { keys = try read(rows, evaluator) } catch {
+        guard error.state.rawValue.hasPrefix("22") || error.state == .cardinalityViolation else { throw error }
+      }
     }
     guard let keys else { return nil }
     return try evaluate(outer, evaluator) && keys.find(values) != nil

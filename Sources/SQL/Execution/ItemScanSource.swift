@@ -20,6 +20,9 @@ final class ItemScanSource: TableSource {
   /// Reads the table itself where the items tell nothing.
   private var whole: TableScanSource?
   private var isWhole = false
+  /// The intervals that are left of a search for ranges. A range has one entry, so its rows are given as they are found.
+  private var intervals: ArraySlice<(first: [UInt8], last: [UInt8])> = []
+  private var cursor: TransactionCursor?
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
     var conditions: [(condition: ItemCondition, query: CompiledExpression)] = []
@@ -38,6 +41,10 @@ final class ItemScanSource: TableSource {
         try condition.parts.need(condition.symbol, value, condition.query.type.id)
           .behind(KeySpace.prefix(plan.path.index!.storage) + [UInt8(condition.place)]))
     }
+    if needs.count == 1, case .ranges(let ranges) = needs[0], TypeTable.isRange(plan.path.index!.keys[0].type.id) {
+      intervals = ranges[...]
+      return
+    }
     guard let rows = try self.rows(.all(needs), among: nil) else {
       isWhole = true
       if whole == nil {
@@ -52,7 +59,8 @@ final class ItemScanSource: TableSource {
 
   override func next() throws(SQLError) -> Bool {
     if isWhole { return try whole!.next() }
-    while nextRow < found.count {
+    while true {
+      if nextRow == found.count, try !readOn() { return false }
       let key = found[nextRow]
       nextRow += 1
       arena.reset()
@@ -64,15 +72,32 @@ final class ItemScanSource: TableSource {
       if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }
       return true
     }
-    return false
   }
 
   override func close() {
     whole?.close()
     isWhole = false
-    found = []
+    cursor?.close()
+    (cursor, intervals) = (nil, [])
+    forgetRows()
+  }
+
+  private func forgetRows() {
+    found.removeAll()
     nextRow = 0
     keys.reset()
+  }
+
+  /// Takes the next entries of the intervals; false at their end.
+  private func readOn() throws(SQLError) -> Bool {
+    forgetRows()
+    while true {
+      if let cursor, try take(cursor, into: &found) { return true }
+      cursor?.close()
+      cursor = nil
+      guard let range = try nextInterval(&intervals) else { return false }
+      cursor = try sqlErrors { () throws(TransactionError) in unsafe try transaction.cursor(range) }
+    }
   }
 
   // MARK: Lists
@@ -131,34 +156,39 @@ final class ItemScanSource: TableSource {
     let cursor = try sqlErrors { () throws(TransactionError) in unsafe try transaction.cursor(range) }
     defer { cursor.close() }
     var rows: [Bytes] = []
-    var rowKey = ByteBuffer(capacity: 64)
-    while true {
-      try state.services.checkInterrupt()
-      let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: true) }
-      guard count > 0 else { return rows }
-      for place in 0..<count {
-        try IndexEntry.rowKey(
-          unsafe Bytes(batch.value(place)), key: unsafe Bytes(batch.key(place)), table: plan.scan.table.storage,
-          into: &rowKey)
-        rows.append(keys.copy(rowKey.bytes))
-      }
-      cursor.taken = count
-    }
+    while try take(cursor, into: &rows) {}
+    return rows
   }
 
-  /// The same of many ranges. A look at the next entry tells which are empty; only who must remember that reads them all.
-  private func lists(_ ranges: [(first: [UInt8], last: [UInt8])]) throws(SQLError) -> [Bytes] {
-    var rows: [Bytes] = []
-    var next: [UInt8] = []
-    let readsAll = unsafe transaction.isolation == .serializable
-    for (first, last) in ranges {
-      if !readsAll, next.lexicographicallyPrecedes(first) {
-        guard let found = try entry(in: KeyRange(lower: first, upper: ranges[ranges.count - 1].last)) else { break }
-        next = found
-      }
-      if next.lexicographicallyPrecedes(last) { rows += try list(KeyRange(lower: first, upper: last)) }
+  /// Adds the rows' keys of the cursor's next entries; false at its end.
+  private func take(_ cursor: TransactionCursor, into rows: inout [Bytes]) throws(SQLError) -> Bool {
+    try state.services.checkInterrupt()
+    let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: true) }
+    var rowKey = ByteBuffer(capacity: 64)
+    for place in 0..<count {
+      try IndexEntry.rowKey(
+        unsafe Bytes(batch.value(place)), key: unsafe Bytes(batch.key(place)), table: plan.scan.table.storage,
+        into: &rowKey)
+      rows.append(keys.copy(rowKey.bytes))
     }
+    if count > 0 { cursor.taken = count }
+    return count > 0
+  }
+
+  private func lists(_ ranges: [(first: [UInt8], last: [UInt8])]) throws(SQLError) -> [Bytes] {
+    var (rows, left) = ([Bytes](), ranges[...])
+    while let range = try nextInterval(&left) { rows += try list(range) }
     return rows
+  }
+
+  /// Takes the next of many intervals that may have entries. A look at the next entry tells which are empty; only who must
+  /// remember that reads them all.
+  private func nextInterval(_ left: inout ArraySlice<(first: [UInt8], last: [UInt8])>) throws(SQLError) -> KeyRange? {
+    if unsafe transaction.isolation != .serializable, let first = left.first?.first, let end = left.last?.last {
+      let next = try entry(in: KeyRange(lower: first, upper: end))
+      left = left.drop { next?.lexicographicallyPrecedes($0.last) != true }
+    }
+    return left.popFirst().map { KeyRange(lower: $0.first, upper: $0.last) }
   }
 
   /// The first key of a range.

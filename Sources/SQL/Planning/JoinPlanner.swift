@@ -231,7 +231,7 @@ final class JoinPlanner {
   }
 
   /// Whether all its rows can be tried with each row of the others.
-  private func isSmall(_ relation: Int) -> Bool { bases[relation].rows <= 100 && !cluster.leaves[relation].isLateral }
+  private func isSmall(_ relation: Int) -> Bool { bases[relation].rows <= 10 && !cluster.leaves[relation].isLateral }
 
   /// Keeps the order of `a`, as a hash table that spills would not.
   private func tried(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {

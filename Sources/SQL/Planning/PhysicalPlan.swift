@@ -195,6 +195,19 @@ package struct PlannedModification: Sendable {
   package var mustMaterialize: Bool
   /// What is saved of each row then.
   package var saved: [FrameSlot]
+  /// Whether subqueries run between its writes: in SET, ON CONFLICT and RETURNING.
+  package var asksMeanwhile: Bool {
+    var late = bound.returning.map(\.expression)
+    switch bound.kind {
+    case .update(let update): late += update.assignments.map(\.value)
+    case .insert(let insert):
+      late += insert.values + (insert.conflict?.update?.assignments.map(\.value) ?? [])
+      if let condition = insert.conflict?.condition { late.append(condition) }
+    case .merge(let merge): late += merge.expressions
+    case .delete: break
+    }
+    return late.contains(where: \.hasSubplan)
+  }
   /// The columns of the old row that are needed, by place (UPDATE and DELETE).
   package var rowPlaces: [Int]
 }
@@ -246,6 +259,24 @@ extension PlanNode {
 }
 
 extension PlannedStatement {
+  /// Whether a subquery could meet rows that the statement has written by then.
+  var readsWhatItWrites: Bool {
+    guard case .modification(let modification) = body, !subqueries.isEmpty, modification.asksMeanwhile else {
+      return false
+    }
+    // A query of WITH is computed as it is read.
+    var found = !commonTables.isEmpty || modification.bound.isTriggered
+    let table = modification.bound.table
+    for subquery in subqueries {
+      subquery.plan.visit { node in
+        guard case .scan(let plan) = node.kind else { return }
+        let read = plan.scan.table
+        if read.id == table.id || !read.parents.isEmpty { found = true }
+      }
+    }
+    return found
+  }
+
   /// Whether a table is read AS OF a version of its own.
   var readsOlderVersions: Bool {
     var found = false

@@ -14,7 +14,14 @@ extension Planner {
     condition.conjuncts.flatMap { part -> [TypedExpression] in
       // Lists may be as long as memory, and are constants already.
       if case .inList(_, let list, _, _) = part.node, list.count > 100 { return [part] }
-      return asCondition(plain(withValues(part))).flatMap(\.withCommonParts)
+      let part = withValues(part)
+      // What most statements have.
+      if let (_, left, right) = part.comparison, left.isColumn, left.type.id != .bool,
+        right.isColumn || right.constantValue.map({ !$0.isNull }) == true
+      {
+        return [part]
+      }
+      return asCondition(plain(part)).flatMap(\.withCommonParts)
     }
   }
 
@@ -71,9 +78,22 @@ extension Planner {
     // Of two relations' columns: as one type they can be hashed.
     guard comparison == .equal, operands.allSatisfy({ !slots($0).isEmpty }) else { return expression }
     let wider = operands.contains { $0.type.id == .timestamptz } ? SQLType.timestamptz : .timestamp
-    let alike = operands.compactMap { try? binder.resolver.coerce($0, to: wider, .implicit) }
+    let alike = operands.compactMap { moment($0, as: wider) }
     guard alike.count == 2 else { return expression }
     return (try? binder.resolver.operatorCall("=", alike[0], alike[1], at: expression.position)) ?? expression
+  }
+
+  /// A day beyond all timestamps becomes a number that is none.
+  private func moment(_ value: TypedExpression, as type: SQLType) -> TypedExpression? {
+    guard let cast = try? binder.resolver.coerce(value, to: type, .implicit) else { return nil }
+    guard value.type.id == .date else { return cast }
+    let last = Calendar.endTimestamp / Calendar.microsecondsPerDay - 1
+    let tests = [(">", last), ("<", DateTime.dateInfinity)].compactMap {
+      try? binder.resolver.operatorCall($0, value, .constant(.int($1), .date), at: nil)
+    }
+    guard tests.count == 2, !value.callsVolatile else { return nil }
+    let isFar = TypedExpression(.and(tests), .bool)
+    return TypedExpression(.cases(operand: nil, [(isFar, .constant(.int(.max - 1), type))], otherwise: cast), type)
   }
 
   /// The comparison as one of two values of the column's type; nil where it must stay as it is.

@@ -18,7 +18,7 @@ extension Planner {
   /// As much of `wanted` as the path's rows are in the order of, and then the path's other keys.
   func order(of scan: TableScan, _ path: AccessPath, wanted: [SortKey]) -> [SortKey] {
     // Items come in their own order, and each row once.
-    if path.index?.hasItems == true { return [] }
+    if path.index?.hasItems == true || path.isPoint && wanted.isEmpty { return [] }
     let keys = OrderedKeys(self, scan, path)
     var order: [SortKey] = []
     var next = 0

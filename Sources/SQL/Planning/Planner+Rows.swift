@@ -310,7 +310,8 @@ extension Planner {
         let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
         let pushed = below.map { substitute($0, map) }
         let columns = zip(operation.slots, part.columns).map { slot, column in
-          read.contains(slot) || !operation.all || !isMovable ? column : .constant(.null, column.type)
+          read.contains(slot) || !operation.all || !isMovable || column.hasSubplan
+            ? column : .constant(.null, column.type)
         }
         return (plan(part.plan, needed: slots(columns).union(slots(pushed)), filters: pushed), columns)
       }

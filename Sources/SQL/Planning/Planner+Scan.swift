@@ -70,7 +70,7 @@ extension Planner {
     let resulting = isOne ? min(total, 1) : max(total * fraction(conditions, of: scan), total < 1 ? total : 0.001)
     var best: (node: PlanNode, weight: Double)?
     for candidate in paths {
-      for reverse in [false, true] {
+      for reverse in [false, true] where !reverse || !wanted.isEmpty {
         var path = candidate.path
         path.reverse = reverse
         let order = self.order(of: scan, path, wanted: wanted)

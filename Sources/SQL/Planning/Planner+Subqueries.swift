@@ -9,12 +9,15 @@ extension Planner {
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let (tree, plain) = withoutExistence(input, condition)
-    let own = input.slots
     func isOnce(_ part: TypedExpression) -> Bool {
-      !own.isEmpty && part.constantValue == nil && !part.callsVolatile && slots(part).isDisjoint(with: own)
+      guard !part.contains(\.isColumn), part.constantValue == nil, !part.callsVolatile else { return false }
+      let own = input.slots
+      return !own.isEmpty && slots(part).isDisjoint(with: own)
     }
-    let rows = plan(tree, needed: needed, filters: plain.filter { !isOnce($0) } + filters, wanted: wanted, limit: limit)
-    guard let once = TypedExpression.conjunction(ordered(plain.filter(isOnce))) else { return rows }
+    let steady = plain.filter(isOnce)
+    let others = steady.isEmpty ? plain : plain.filter { !isOnce($0) }
+    let rows = plan(tree, needed: needed, filters: others + filters, wanted: wanted, limit: limit)
+    guard !steady.isEmpty, let once = TypedExpression.conjunction(ordered(steady)) else { return rows }
     return PlanNode(.gate(rows, once), rows: rows.rows, startup: rows.startup, cost: rows.cost, order: rows.order)
   }
 

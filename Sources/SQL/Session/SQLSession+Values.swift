@@ -5,7 +5,7 @@ internal import Values
 //
 // A kept plan serves all values of its parameters. That is no loss where it finds few rows by keys. But `$1 IS NULL OR id = $1`,
 // `name LIKE $1`, `state = $1` with a partial index or a rare state, and `OFFSET $1` have good plans only for known values. So
-// where the kept plan may read much, the statement is planned again with its values. If that gives the same plan time after time,
+// where the kept plan reads large tables whole, or filters many rows by parameters, the statement is planned again with its values. If that gives the same plan time after time,
 // it is tried ever more rarely, unless planning is next to nothing beside running.
 
 /// The values of a statement's parameters.
@@ -36,16 +36,20 @@ struct Replanning {
   /// Nil where the plan is good for all values.
   init?(_ plan: PlannedStatement) {
     guard plan.comparesParameters else { return nil }
-    var (cost, most, tables) = (0.0, 0.0, 0.0)
+    var (cost, read, most, tables) = (0.0, 0.0, 0.0, 0.0)
     for root in plan.roots {
       cost += root.cost
       root.visit { node in
         guard case .scan(let scan) = node.kind else { return }
         tables += 1
+        // What an interval of parameters holds is a guess, and mostly too high.
+        guard scan.path.lower == nil, scan.path.upper == nil else { return }
+        if !scan.path.hasBounds || scan.filter?.hasParameter == true { read += node.cost }
         // Under LIMIT a scan is cheap only if its filter lets enough rows through.
         if scan.filter?.hasParameter == true { most = max(most, node.cost) }
       }
     }
+    cost = min(cost, read)
     let planning = max(tables, 1) * Self.planningCost
     guard max(cost, most) > 3 * planning else { return nil }
     shape = plan.shape

@@ -44,7 +44,8 @@ enum SpanItems {
     let ends = try ends(query)
     // Everything contains what is empty; what contains more, has its first end.
     if symbol == "@>" { return ends.first.map { overlapping($0.lower, $0.lower) } ?? .anything }
-    return .any(ends.map { overlapping($0.lower, $0.upper) } + (symbol == "<@" ? [.item(empty)] : []))
+    let parts = ends.map { overlapping($0.lower, $0.upper) } + (symbol == "<@" ? [.item(empty)] : [])
+    return parts.count == 1 ? parts[0] : .any(parts)
   }
 
   private static func overlapping(_ lower: Int64, _ upper: Int64) -> ItemNeed {

@@ -659,7 +659,7 @@ extension DefinitionRunner {
     if let index = record.foreignKeys.firstIndex(where: { $0.name == name.text }) {
       guard let parent = try catalog().tables[record.foreignKeys[index].referencedTable] else { return }
       try lockForChange(table)
-      try validate(record.foreignKeys[index], table, parent)
+      try validate(record.foreignKeys[index], table, parent, isEnforced: true)
       record.foreignKeys[index].isValidated = true
     } else if let index = record.checks.firstIndex(where: { $0.name == name.text }) {
       try validate(record.checks[index], table)

@@ -455,9 +455,6 @@ extension DefinitionRunner {
     key.initiallyDeferred = constraint.deferral.initiallyDeferred
     key.isValidated = !constraint.notValid
     if !isNew, !constraint.notValid {
-      // Nobody looks after the key yet: whoever deletes referenced rows must be done, too.
-      for member in try catalog().members(of: parent) where parent.isPartitioned { try lockRecords(of: member) }
-      try lockRecords(of: parent)
       try lockForChange(table)
       try validate(key, table, parent)
     }
@@ -498,9 +495,20 @@ extension DefinitionRunner {
   }
 
   /// Checks every row of `table` against a new foreign key.
-  func validate(_ key: ForeignKey, _ table: TableDescriptor, _ parent: TableDescriptor) throws(SQLError) {
-    // Row by row only to tell which one is wrong.
-    guard try session.hasOrphans(table, key, parent) else { return }
+  ///
+  /// - Parameter isEnforced: whether those who delete referenced rows look after the key for these rows already.
+  func validate(
+    _ key: ForeignKey, _ table: TableDescriptor, _ parent: TableDescriptor, isEnforced: Bool = false
+  ) throws(SQLError) {
+    // A join locks no rows, and needs the newest snapshot. Row by row where there is none, and to tell which one is wrong.
+    if transaction.isolation == .readCommitted {
+      if !isEnforced {
+        let members = parent.isPartitioned ? try catalog().members(of: parent) : []
+        for holder in [parent] + members { try lockRecords(of: holder) }
+      }
+      try session.freshSnapshot()
+      guard try session.hasOrphans(table, key, parent) else { return }
+    }
     var checks = CheckQueue()
     let rule = CheckRule(.reference(table, key))
     let session = self.session

@@ -139,8 +139,30 @@ extension DefinitionRunner {
     try rewrite(source, into: record, primary: primary) { (old, new, context) throws(SQLError) in
       for change in changes { new[change.column.place] = try change.value.value(old.frame, &context) }
     }
+    try validateKeys(over: Set(changes.map(\.column.number)), of: table.id)
     for change in changes where change.column.identity != nil {
       try retypeIdentity(change.name, table, to: change.type)
+    }
+  }
+
+  /// USING may have given other values to columns that refer, or are referred to.
+  private func validateKeys(over columns: Set<Int>, of id: ObjectID) throws(SQLError) {
+    let catalog = try catalog()
+    guard let table = catalog.tables[id], !table.isPartitioned else { return }
+    for key in table.foreignKeys where key.isValidated && !columns.isDisjoint(with: key.columns) {
+      // Its other partitions may still have the old type.
+      guard let parent = catalog.tables[key.referencedTable], !parent.isPartitioned || !table.isPartition else {
+        continue
+      }
+      try validate(key, table, parent)
+    }
+    for reference in catalog.references(to: table)
+    where reference.key.referencedTable == id && reference.key.isValidated {
+      guard !columns.isDisjoint(with: reference.key.referencedColumns), let child = catalog.tables[reference.table],
+        !child.isPartitioned
+      else { continue }
+      try lockForChange(child)
+      try validate(reference.key, child, table)
     }
   }
 
