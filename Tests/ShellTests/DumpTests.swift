@@ -96,7 +96,7 @@ import Testing
         "CREATE TABLE t (id int PRIMARY KEY, n int)",
         "INSERT INTO t VALUES (1, 10), (2, 20)",
         "CREATE VIEW small AS SELECT id, n FROM t WHERE n < 15 WITH CHECK OPTION",
-        "CREATE VIEW own WITH (security_invoker = true, check_option = local) AS SELECT id FROM small WHERE id > 0",
+        "CREATE VIEW own WITH (security_barrier, security_invoker = true, check_option = local) AS SELECT id FROM small WHERE id > 0",
         "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$",
         "CREATE VIEW counted AS SELECT count(*) AS count FROM t",
         "CREATE TRIGGER f INSTEAD OF UPDATE ON counted FOR EACH ROW EXECUTE FUNCTION f()",

@@ -32,6 +32,8 @@ struct ChangeTarget {
   var item: RangeItem
   /// What the views show: their conditions, the innermost first.
   var conditions: [TypedExpression] = []
+  /// How many of them lie within a view with `security_barrier`, for each of those.
+  var barriers: Set<Int> = []
   /// What a row that was written must satisfy, in this order.
   var checks: [ViewCheck] = []
 
@@ -173,6 +175,7 @@ extension Binder {
         try self.condition(condition, scope, .whereClause, "WHERE").withoutPositions
       }
       if let condition { target.conditions.append(condition) }
+      if view.isBarrier { target.barriers.insert(target.conditions.count) }
       if isCascaded || view.checkOption != nil, let condition {
         target.checks.append(ViewCheck(view: view.name, condition: condition))
       }

@@ -33,18 +33,21 @@ extension Binder {
     _ reference: Syntax.TableReference, _ scope: Scope
   ) throws(SQLError) -> (LogicalPlan, Namespace) {
     try StackGuard.check()
+    let first = slotTypes.count
     switch reference {
     case .relation(let relation):
       var (plan, item) = try self.relation(relation, scope)
       if relation.relation.name.parts.count > 1 || scope.commonTable(relation.relation.name.name) == nil {
         item.relation = try catalog.relation(relation.relation.name, searchPath: searchPath)?.id
+        item.slots = first..<slotTypes.count
       }
       if let sample = relation.sample { plan = try sampled(plan, item, sample, scope) }
       return (plan, namespace(item))
     case .subquery(let subquery):
       let outer = subquery.lateral ? scope : scope.parent
       let bound = try bindInner(subquery.query, parent: outer, commonTables: scope)
-      let (plan, item) = try derived(bound, subquery.alias, at: place(subquery.position))
+      var (plan, item) = try derived(bound, subquery.alias, at: place(subquery.position))
+      item.slots = first..<slotTypes.count
       return (plan, namespace(item))
     case .function(let function):
       let (plan, item) = try self.function(function, scope)
@@ -75,7 +78,7 @@ extension Binder {
   ) throws(SQLError) -> (LogicalPlan, RangeItem) {
     let name = reference.relation.name
     if name.parts.count == 1, let id = scope.commonTable(name.name) {
-      return try common(id, name, reference.alias)
+      return try common(try unshared(id), name, reference.alias)
     }
     if name.parts.count == 1, let rows = transitions[name.name] { return try transition(rows, name, reference.alias) }
     let relation = try relation(name)
@@ -196,7 +199,7 @@ extension Binder {
       item.columns[index].number = index + 1
       item.columns[index].isPlain = index >= alias.columns.count
     }
-    return (plan, item)
+    return (view.isBarrier ? .barrier(plan) : plan, item)
   }
 
   private func common(

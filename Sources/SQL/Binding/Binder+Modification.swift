@@ -508,7 +508,10 @@ extension Binder {
       plan = .scan(
         TableScan(table: table, base: base, alias: name, keySlot: target.key, isOnly: isOnly, guards: guards))
     }
-    for condition in target.conditions { plan = .filter(plan, condition) }
+    for (index, condition) in target.conditions.enumerated() {
+      plan = .filter(plan, condition)
+      if target.barriers.contains(index + 1) { plan = .barrier(plan) }
+    }
     if !from.isEmpty {
       let others = try self.from(from, scope)
       plan = .join(.inner, plan, others, condition: nil)

@@ -134,10 +134,14 @@ extension Binder {
         if with.recursive, case .setOperation(let operation) = query.body, operation.kind == .union {
           id = try recursive(table, query, operation, scope)
         } else {
-          let outer = allowsModifyingCommonTables
-          allowsModifyingCommonTables = false
-          defer { allowsModifyingCommonTables = outer }
-          id = try add(table, .query(try settled(try bind(query, parent: scope))))
+          let first = subqueries.count
+          id = try add(table, query, scope)
+          if table.materialized == false, canRepeat(id, subqueries[first...]) {
+            // The scope gets more names.
+            let seen = Scope(parent: scope.parent)
+            seen.commonTables = scope.commonTables
+            repeatedTables[id] = (table, query, seen)
+          }
         }
       case .insert, .update, .delete:
         guard allowsModifyingCommonTables else {
@@ -156,6 +160,30 @@ extension Binder {
       }
       scope.commonTables[table.name.text] = id
     }
+  }
+
+  private func add(_ table: Syntax.CommonTable, _ query: Syntax.Query, _ scope: Scope) throws(SQLError) -> Int {
+    let outer = allowsModifyingCommonTables
+    allowsModifyingCommonTables = false
+    defer { allowsModifyingCommonTables = outer }
+    return try add(table, .query(try settled(try bind(query, parent: scope))))
+  }
+
+  /// Whether a common table, with the subqueries in it, means the same when it is bound and computed again.
+  private func canRepeat(_ id: Int, _ subqueries: ArraySlice<BoundSubquery>) -> Bool {
+    guard !definesView, case .query(let query) = commonTables[id].body else { return false }
+    let isSteady = ([query] + subqueries.map(\.query)).allSatisfy {
+      $0.plan.isRepeatable && !$0.columns.contains(where: \.expression.callsVolatile)
+    }
+    return isSteady && freeSlots(ofCommonTable: id).isEmpty && recursions(around: id).isEmpty
+  }
+
+  /// The common table for one more reader: a new one where it is NOT MATERIALIZED, so that each is planned for its reader.
+  func unshared(_ id: Int) throws(SQLError) -> Int {
+    // Tables of which each reads the one before twice double every time.
+    guard commonTables[id].references > 0, commonTables.count < 256, let (table, query, scope) = repeatedTables[id]
+    else { return id }
+    return try add(table, query, scope)
   }
 
   private func settled(_ query: BoundQuery) throws(SQLError) -> BoundQuery {
@@ -280,87 +308,5 @@ extension Binder {
     }
     commonTables[id].body = .query(BoundQuery(plan: .recursive(node), columns: outputs))
     return id
-  }
-
-  // MARK: FOR UPDATE
-
-  /// Puts row locks over `input`; a row that changed meanwhile must still satisfy `filter`.
-  func lock(
-    _ input: LogicalPlan, _ clauses: [Syntax.Locking], _ filter: TypedExpression?, _ scope: Scope
-  ) throws(SQLError) -> LogicalPlan {
-    guard let first = clauses.first else { return input }
-    var refusal: String?
-    var plan = input
-    var targets: [LockNode.Target] = []
-    var isNullable = false
-    var conditions: [TypedExpression] = []
-    func mark(_ plan: LogicalPlan, nullable: Bool = false) throws(SQLError) -> LogicalPlan {
-      switch plan {
-      case .scan(var scan):
-        guard let clause = clauses.last(where: { $0.tables.isEmpty || $0.tables.contains { $0.name == scan.alias } })
-        else { return plan }
-        isNullable = isNullable || nullable
-        scan.keySlot = scan.possibleKeySlot ?? newSlot(.bytea)
-        use(.table(scan.table)) { $0.isLocked = true }
-        targets.append(
-          LockNode.Target(
-            table: scan.table, base: scan.base, keySlot: scan.keySlot!, strength: clause.strength, wait: clause.wait))
-        guard let guarded = rowGuards[scan.base] else { return .scan(scan) }
-        // Who locks a row must be one who may change it.
-        scan.guards += try visible(guarded, .update, at: scan.base)
-        conditions += scan.guards
-        return .scan(scan)
-      case .filter(let input, let condition): return .filter(try mark(input, nullable: nullable), condition)
-      case .project(let input, let items): return .project(try mark(input, nullable: nullable), items)
-      case .sort(let input, let keys): return .sort(try mark(input), keys)
-      case .join(let kind, let left, let right, let condition):
-        return .join(
-          kind, try mark(left, nullable: nullable || kind == .right || kind == .full),
-          try mark(right, nullable: nullable || kind == .left || kind == .full), condition: condition)
-      case .limit(let input, let count, let offset, let ties):
-        return .limit(try mark(input), count: count, offset: offset, withTies: ties)
-      case .aggregate(let node): refusal = node.keys.isEmpty ? "aggregate functions" : "GROUP BY clause"
-      case .distinct: refusal = "DISTINCT clause"
-      case .window: refusal = "window functions"
-      case .projectSet: refusal = "set-returning functions in the target list"
-      default: break
-      }
-      return plan
-    }
-    plan = try mark(input)
-    if isNullable {
-      throw SQLError(
-        .featureNotSupported,
-        "\(first.strength.phrase) cannot be applied to the nullable side of an outer join",
-        position: place(first.position))
-    }
-    if let refusal {
-      throw SQLError(
-        .featureNotSupported, "\(first.strength.phrase) is not allowed with \(refusal)",
-        position: place(first.position))
-    }
-    if let view = targets.first(where: { $0.table.materialized != nil })?.table {
-      throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(view.name)\"")
-    }
-    for clause in clauses {
-      for name in clause.tables where !scope.namespace.items.contains(where: { $0.alias == name.name }) {
-        throw SQLError(
-          .undefinedTable, "relation \"\(name.name)\" in \(clause.strength.phrase) clause not found in FROM clause",
-          position: place(name.position))
-      }
-    }
-    if let filter { conditions.append(filter) }
-    return .lock(LockNode(input: plan, targets: targets, recheck: TypedExpression.conjunction(conditions)))
-  }
-}
-
-extension Syntax.Locking.Strength {
-  var phrase: String {
-    switch self {
-    case .update: "FOR UPDATE"
-    case .noKeyUpdate: "FOR NO KEY UPDATE"
-    case .share: "FOR SHARE"
-    case .keyShare: "FOR KEY SHARE"
-    }
   }
 }

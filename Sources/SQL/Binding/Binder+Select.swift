@@ -5,10 +5,8 @@ extension Binder {
   /// SELECT with the ORDER BY, LIMIT and locking of the query around it.
   func select(_ select: Syntax.Select, _ query: Syntax.Query, _ scope: Scope) throws(SQLError) -> BoundQuery {
     var plan = try from(select.from, scope)
-    var filter: TypedExpression?
     if let condition = select.condition {
-      filter = try self.condition(condition, scope, .whereClause, "WHERE")
-      plan = .filter(plan, filter!)
+      plan = .filter(plan, try self.condition(condition, scope, .whereClause, "WHERE"))
     }
     let context = SelectContext()
     context.namedWindows = select.windows
@@ -43,7 +41,7 @@ extension Binder {
     parts.areSetsLate = areSetsLate(parts)
     if !parts.areSetsLate { plan = projectSets(plan, parts.setCalls) }
     plan = try distinct(plan, select.distinct, &parts)
-    return try finish(plan, parts, query, filter, scope)
+    return try finish(plan, parts, query, scope)
   }
 
   /// The parts of a SELECT while it is bound: every expression in one place, so that grouping and windows rewrite all.
@@ -429,7 +427,7 @@ extension Binder {
   }
 
   private func finish(
-    _ input: LogicalPlan, _ start: SelectParts, _ query: Syntax.Query, _ filter: TypedExpression?, _ scope: Scope
+    _ input: LogicalPlan, _ start: SelectParts, _ query: Syntax.Query, _ scope: Scope
   ) throws(SQLError) -> BoundQuery {
     var parts = start
     var plan = input
@@ -452,7 +450,7 @@ extension Binder {
     if !order.isEmpty { plan = .sort(plan, order) }
     if !parts.distinctOn.isEmpty { plan = .distinct(plan, slots: parts.distinctOn) }
     if parts.areSetsLate { plan = projectSets(plan, parts.setCalls) }
-    plan = try lock(plan, query.locking, filter, scope)
+    plan = try lock(plan, query.locking, scope)
     plan = try limit(plan, query, parts.order, scope)
     return BoundQuery(plan: plan, columns: parts.outputs)
   }

@@ -19,6 +19,8 @@ package final class Binder {
   var meter = StopMeter()
   var subqueries: [BoundSubquery] = []
   var commonTables: [BoundCommonTable] = []
+  /// Common tables that are NOT MATERIALIZED, with the names that they see: each reader gets one of its own.
+  var repeatedTables: [Int: (table: Syntax.CommonTable, query: Syntax.Query, scope: Scope)] = [:]
   /// Recursive common tables whose step is being bound, by their index.
   var workingTables: [Int: WorkingTable] = [:]
   var recursions = 0

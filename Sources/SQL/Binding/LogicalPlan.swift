@@ -68,7 +68,8 @@ package struct TableScan: Sendable {
   package func slot(_ column: ColumnDescriptor) -> FrameSlot { base + column.place }
 }
 
-/// FOR UPDATE and its kin. A row that changed since the snapshot is read again and must still satisfy `recheck`.
+/// FOR UPDATE and its kin. A row that changed since the snapshot is read again, and goes through `rechecks` with the same
+/// rows of other tables: PostgreSQL's EvalPlanQual.
 package struct LockNode: Sendable {
   package struct Target: Sendable {
     package var table: TableDescriptor
@@ -77,9 +78,22 @@ package struct LockNode: Sendable {
     package var strength: Syntax.Locking.Strength
     package var wait: Syntax.Locking.Wait
   }
+  package enum Recheck: Sendable {
+    /// The row is left out unless this holds.
+    case test(TypedExpression)
+    case compute(FrameSlot, TypedExpression)
+    /// The partner of an outer join becomes nulls where it is none any more.
+    case pad([FrameSlot], unless: TypedExpression)
+
+    var expression: TypedExpression {
+      switch self {
+      case .test(let expression), .compute(_, let expression), .pad(_, let expression): expression
+      }
+    }
+  }
   package var input: LogicalPlan
   package var targets: [Target]
-  package var recheck: TypedExpression?
+  package var rechecks: [Recheck] = []
 }
 
 package enum JoinKind: String, Sendable { case inner, left, right, full, semi, anti }
@@ -214,6 +228,8 @@ package indirect enum LogicalPlan: Sendable {
   case distinct(LogicalPlan, slots: [TypedExpression])
   case sort(LogicalPlan, [SortKey])
   case lock(LockNode)
+  /// The rows of a view with `security_barrier`: nothing above that could tell a value is evaluated below.
+  case barrier(LogicalPlan)
   case limit(LogicalPlan, count: TypedExpression?, offset: TypedExpression?, withTies: [SortKey]?)
   case setOperation(SetOperationNode)
   /// The rows of a common table expression, computed once for the statement.
@@ -265,7 +281,7 @@ extension LogicalPlan {
     switch self {
     case .oneRow, .scan, .system, .values, .constants, .function, .common, .working: []
     case .filter(let input, _), .project(let input, _), .projectSet(let input, _), .distinct(let input, _),
-      .sort(let input, _), .limit(let input, _, _, _):
+      .sort(let input, _), .limit(let input, _, _, _), .barrier(let input):
       [input]
     case .join(_, let left, let right, _): [left, right]
     case .aggregate(let node): [node.input]
@@ -279,7 +295,7 @@ extension LogicalPlan {
   /// The expressions of this node itself.
   package var expressions: [TypedExpression] {
     switch self {
-    case .oneRow, .system, .common, .working: []
+    case .oneRow, .system, .common, .working, .barrier: []
     case .scan(let scan): (scan.asOf.map { [$0] } ?? []) + scan.guards
     case .values(let rows, _): rows.flatMap { $0 }
     case .constants(let rows, _): rows.expressions
@@ -296,7 +312,7 @@ extension LogicalPlan {
         + node.items.flatMap { TypedExpression(.window($0.call), .void).children }
     case .distinct(_, let slots): slots
     case .sort(_, let keys): keys.map(\.expression)
-    case .lock(let node): node.recheck.map { [$0] } ?? []
+    case .lock(let node): node.rechecks.map(\.expression)
     case .limit(_, let count, let offset, let ties): [count, offset].compactMap { $0 } + (ties ?? []).map(\.expression)
     case .setOperation(let node): node.leftColumns + node.rightColumns
     case .recursive(let node): node.initialColumns + node.stepColumns
@@ -306,7 +322,7 @@ extension LogicalPlan {
   /// The slots that this node itself writes.
   package var ownSlots: [FrameSlot] {
     switch self {
-    case .oneRow, .filter, .join, .distinct, .sort, .limit, .lock: []
+    case .oneRow, .filter, .join, .distinct, .sort, .limit, .lock, .barrier: []
     case .scan(let scan):
       scan.table.columns.indices.map { scan.base + $0 } + ((scan.keySlot ?? scan.possibleKeySlot).map { [$0] } ?? [])
     case .system(_, let slots, _), .values(_, let slots), .constants(_, let slots), .common(_, let slots, _),

@@ -38,6 +38,8 @@ struct RangeItem {
   var isMissable = false
   /// The columns of a join under a name of their own: hints name those of the tables.
   var isJoin = false
+  /// All slots that a table, view or subquery has within it: what FOR UPDATE OF it is about.
+  var slots: Range<FrameSlot>?
   /// A record of a labelled block: `label.record.field` names it, and `record.field` names what is innermost.
   var needsSchema = false
 }

@@ -134,6 +134,22 @@ extension CatalogRecord {
   }
 }
 
+// What version 6 added: whether a view is a `security_barrier`.
+
+extension CatalogRecord {
+  var isBarrier: Bool { if case .view(let view) = self { view.isBarrier } else { false } }
+
+  func writeBarrier(_ w: inout CatalogWriter) {
+    if case .view(let view) = self { w.put(view.isBarrier) }
+  }
+
+  mutating func readBarrier(_ r: inout CatalogReader) throws(SQLError) {
+    guard case .view(var view) = self else { return }
+    view.isBarrier = try r.bool()
+    self = .view(view)
+  }
+}
+
 extension IndexDescriptor {
   fileprivate func writeMethod(_ w: inout CatalogWriter) {
     w.put(Int(method.rawValue))

@@ -212,7 +212,7 @@ struct CatalogReader {
 
 extension CatalogRecord {
   /// The newest.
-  package static let formatVersion: UInt8 = 5
+  package static let formatVersion: UInt8 = 6
 
   /// The record's bytes.
   package func encoded() -> [UInt8] {
@@ -222,7 +222,8 @@ extension CatalogRecord {
   }
 
   func write(to w: inout CatalogWriter) {
-    let version: UInt8 = hasCollations ? 5 : hasDeclarations ? 4 : hasParents ? 3 : hasLaterFields ? 2 : 1
+    let version: UInt8 =
+      isBarrier ? 6 : hasCollations ? 5 : hasDeclarations ? 4 : hasParents ? 3 : hasLaterFields ? 2 : 1
     w.writer.append(version)
     switch self {
     case .schema(let schema): schema.write(&w)
@@ -243,6 +244,7 @@ extension CatalogRecord {
     if version > 2 { writeParents(&w) }
     if version > 3 { writeDeclarations(&w) }
     if version > 4 { writeCollations(&w) }
+    if version > 5 { writeBarrier(&w) }
   }
 
   /// Reads a record of `kind`.
@@ -275,6 +277,7 @@ extension CatalogRecord {
     if version > 2 { try readParents(&r) }
     if version > 3 { try readDeclarations(&r) }
     if version > 4 { try readCollations(&r) }
+    if version > 5 { try readBarrier(&r) }
     guard r.offset == bytes.count else { throw CatalogReader.damaged("\(bytes.count - r.offset) bytes too many") }
   }
 }

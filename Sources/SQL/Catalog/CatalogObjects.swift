@@ -311,6 +311,8 @@ package struct ViewDescriptor: Hashable, Sendable {
   package var checkOption: Syntax.CreateView.CheckOption?
   /// `security_invoker`: who reads the view, not its owner, needs the rights on what it reads.
   package var asksInvoker = false
+  /// `security_barrier`: what its readers evaluate sees only the rows that it shows.
+  package var isBarrier = false
 }
 
 /// A column of a view.

@@ -34,6 +34,8 @@ extension Planner {
       else { return nil }
       return PlanNode(
         .project(inner, items), rows: inner.rows, startup: inner.startup, cost: inner.cost + inner.rows * Cost.test)
+    case .common(let id, let slots, _):
+      return inlined(id, slots).flatMap { lookup($0, needed: needed, filters: filters) }
     case .setOperation(let operation) where operation.kind == .union && operation.all:
       return lookup(operation, filters: filters)
     default: return nil

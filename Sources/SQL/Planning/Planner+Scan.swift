@@ -117,13 +117,7 @@ extension Planner {
     guard let index = path.index, !index.hasItems, !path.isIndexOnly, !path.isPoint, scan.guards.isEmpty else {
       return false
     }
-    let mayFail = condition.contains { part in
-      switch part.node {
-      case .column, .constant, .parameter, .and, .or, .not, .isNull, .inList, .rowCompare, .cast(_, .relabel): false
-      default: part.comparison == nil
-      }
-    }
-    return !mayFail
+    return !condition.contains { !$0.isLeakproofStep }
       && isCovered(slots(condition).filter { scan.table.columns.indices.contains($0 - scan.base) }, index, scan)
   }
 
@@ -165,7 +159,8 @@ extension Planner {
       isOfEntry(condition, scan, path) && !path.conditions.contains { $0.isSame(as: condition) }
     }
     let fetched = early.isEmpty ? 1 : min(1, self.fraction(early, of: scan) + Cost.indexRow / Cost.fetch)
-    let hasBounds = path.hasBounds
+    // A partial index is a part of the table, however few rows it has today: it never wins against a row's key.
+    let hasBounds = path.hasBounds || index?.predicate != nil
     func cost(_ total: Double, _ fraction: Double) -> Double {
       var matched = total * fraction
       if path.isPoint { matched = 1 }

@@ -300,13 +300,13 @@ final class Planner {
     case .limit(let input, let count, let offset, let ties):
       return filtered(self.limit(input, count, offset, ties, needed: needed.union(slots(filters))), filters)
     case .lock(let lock):
-      var inner = needed.union(slots(filters)).union(lock.targets.map(\.keySlot))
-      if let recheck = lock.recheck { inner.formUnion(slots(recheck)) }
+      let inner = needed.union(slots(filters + node.expressions)).union(lock.targets.map(\.keySlot))
       let child = plan(lock.input, needed: inner, wanted: wanted, limit: filters.isEmpty ? limit : nil)
       return filtered(
         PlanNode(
           .lock(lock, child), rows: child.rows, startup: child.startup, cost: child.cost + child.rows * 2,
           order: child.order), filters)
+    case .barrier(let input): return barrier(input, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .setOperation(let operation):
       let plain = setOperation(operation, needed: needed, filters: filters)
       return merged(operation, needed: needed, filters: filters, wanted: wanted, limit: limit, otherwise: plain)
@@ -448,7 +448,7 @@ final class Planner {
   }
 
   /// A common table that is read once and need not be kept is planned where it is read.
-  private func inlined(_ id: Int, _ slots: [FrameSlot]) -> LogicalPlan? {
+  func inlined(_ id: Int, _ slots: [FrameSlot]) -> LogicalPlan? {
     let table = binder.commonTables[id]
     guard case .query(let query) = table.body else { return nil }
     guard table.materialized == false || (table.materialized == nil && table.references == 1) else { return nil }

@@ -33,7 +33,7 @@ extension SystemContext {
 extension ViewDescriptor {
   /// `name=value`, as pg_class shows them and WITH takes them.
   var options: [String] {
-    (asksInvoker ? ["security_invoker=true"] : [])
+    (isBarrier ? ["security_barrier=true"] : []) + (asksInvoker ? ["security_invoker=true"] : [])
       + (checkOption.map { ["check_option=\($0 == .local ? "local" : "cascaded")"] } ?? [])
   }
 }

@@ -6,7 +6,7 @@ extension DefinitionRunner {
   // MARK: Views
 
   func createView(_ create: Syntax.CreateView) throws(SQLError) -> String {
-    let options = try viewOptions(create.options, check: create.checkOption)
+    let options = try viewOptions(create.options, from: (create.checkOption, false, false))
     var schema = try schema(for: create.name, create.temporary ? .temporary : .permanent)
     var query = create.query
     if create.recursive {
@@ -88,7 +88,7 @@ extension DefinitionRunner {
       query: query,
       searchPath: path,
       dependencies: dependencies.union(binder.typesUsed).sorted())
-    (made.checkOption, made.asksInvoker) = options
+    (made.checkOption, made.asksInvoker, made.isBarrier) = options
     let view = made
     if view.checkOption != nil { try mustBeUpdatable(view) }
     try apply { changes throws(SQLError) in
@@ -123,11 +123,10 @@ extension DefinitionRunner {
     return false
   }
 
-  private func viewOptions(
-    _ options: [Syntax.Option], check given: Syntax.CreateView.CheckOption? = nil, asksInvoker isInvoker: Bool = false
-  ) throws(SQLError) -> (check: Syntax.CreateView.CheckOption?, asksInvoker: Bool) {
-    var check = given
-    var asksInvoker = isInvoker
+  private typealias ViewOptions = (check: Syntax.CreateView.CheckOption?, asksInvoker: Bool, isBarrier: Bool)
+
+  private func viewOptions(_ options: [Syntax.Option], from given: ViewOptions) throws(SQLError) -> ViewOptions {
+    var (check, asksInvoker, isBarrier) = given
     for option in options {
       let value: String
       switch option.value {
@@ -151,13 +150,13 @@ extension DefinitionRunner {
         }
         check = value == "local" ? .local : .cascaded
       case "security_invoker": asksInvoker = try flag()
-      case "security_barrier": _ = try flag()
+      case "security_barrier": isBarrier = try flag()
       default:
         throw SQLError(
           .invalidParameterValue, "unrecognized parameter \"\(option.name)\"", position: place(option.position))
       }
     }
-    return (check, asksInvoker)
+    return (check, asksInvoker, isBarrier)
   }
 
   /// ALTER VIEW … SET and RESET.
@@ -167,10 +166,11 @@ extension DefinitionRunner {
       for option in options {
         if option.name.lowercased() == "check_option" { view.checkOption = nil }
         if option.name.lowercased() == "security_invoker" { view.asksInvoker = false }
+        if option.name.lowercased() == "security_barrier" { view.isBarrier = false }
       }
     } else {
-      (view.checkOption, view.asksInvoker) = try viewOptions(
-        options, check: view.checkOption, asksInvoker: view.asksInvoker)
+      (view.checkOption, view.asksInvoker, view.isBarrier) = try viewOptions(
+        options, from: (view.checkOption, view.asksInvoker, view.isBarrier))
       if view.checkOption != nil { try mustBeUpdatable(view) }
     }
     try put(.view(view))

@@ -1,0 +1,142 @@
+internal import Syntax
+internal import Values
+
+// FOR UPDATE and its kin: which tables' rows are locked, and what is done again for a row that has changed meanwhile.
+
+extension Binder {
+  /// Puts row locks over `input`.
+  func lock(_ input: LogicalPlan, _ clauses: [Syntax.Locking], _ scope: Scope) throws(SQLError) -> LogicalPlan {
+    guard !clauses.isEmpty else { return input }
+    let reaches = try clauses.map { (clause) throws(SQLError) in try reach(of: clause, scope) }
+    /// The clause that is about any of `slots`.
+    func clause(_ slots: some Collection<FrameSlot>) -> Syntax.Locking? {
+      zip(clauses, reaches).reversed().first { $1.contains { range in slots.contains(where: range.contains) } }?.0
+    }
+    func refuse(_ plan: LogicalPlan, _ what: String) throws(SQLError) {
+      var slots: [FrameSlot] = []
+      plan.forEachNode { slots += $0.ownSlots }
+      guard let clause = clause(slots) ?? clauses.first(where: \.tables.isEmpty) else { return }
+      throw SQLError(
+        .featureNotSupported, "\(clause.strength.phrase) is not allowed with \(what)", position: place(clause.position))
+    }
+    var targets: [LockNode.Target] = []
+    func mark(_ plan: LogicalPlan, nullable: Bool) throws(SQLError) -> LogicalPlan {
+      switch plan {
+      case .scan(let scan):
+        guard let clause = clause(plan.ownSlots) else { return plan }
+        guard !nullable else {
+          throw SQLError(
+            .featureNotSupported, "\(clause.strength.phrase) cannot be applied to the nullable side of an outer join",
+            position: place(clause.position))
+        }
+        return .scan(try locked(scan, by: clause, &targets))
+      case .filter(let input, let condition): return .filter(try mark(input, nullable: nullable), condition)
+      case .project(let input, let items): return .project(try mark(input, nullable: nullable), items)
+      case .sort(let input, let keys): return .sort(try mark(input, nullable: nullable), keys)
+      case .barrier(let input): return .barrier(try mark(input, nullable: nullable))
+      case .join(let kind, let left, let right, let condition):
+        return .join(
+          kind, try mark(left, nullable: nullable || kind == .right || kind == .full),
+          try mark(right, nullable: nullable || kind == .left || kind == .full), condition: condition)
+      case .limit(let input, let count, let offset, let ties):
+        return .limit(try mark(input, nullable: nullable), count: count, offset: offset, withTies: ties)
+      case .aggregate(let node): try refuse(plan, node.keys.isEmpty ? "aggregate functions" : "GROUP BY clause")
+      case .distinct: try refuse(plan, "DISTINCT clause")
+      case .window: try refuse(plan, "window functions")
+      case .projectSet: try refuse(plan, "set-returning functions in the target list")
+      default: break
+      }
+      return plan
+    }
+    var node = LockNode(input: try mark(input, nullable: false), targets: targets)
+    _ = addRechecks(node.input, Set(targets.map(\.base)), to: &node.rechecks)
+    return .lock(node)
+  }
+
+  /// The slots of the items of FROM that a clause is about: a view or subquery stands for all tables in it.
+  private func reach(of clause: Syntax.Locking, _ scope: Scope) throws(SQLError) -> [Range<FrameSlot>] {
+    guard !clause.tables.isEmpty else { return [0..<slotTypes.count] }
+    return try clause.tables.map { (name) throws(SQLError) in
+      guard let item = scope.namespace.items.first(where: { $0.alias == name.name }) else {
+        throw SQLError(
+          .undefinedTable, "relation \"\(name.name)\" in \(clause.strength.phrase) clause not found in FROM clause",
+          position: place(name.position))
+      }
+      guard let slots = item.slots else {
+        throw SQLError(
+          .featureNotSupported, "\(clause.strength.phrase) cannot be applied to \"\(name.name)\"",
+          detail: "Only the rows of tables, views and subqueries can be locked.", position: place(name.position))
+      }
+      return slots
+    }
+  }
+
+  private func locked(
+    _ scan: TableScan, by clause: Syntax.Locking, _ targets: inout [LockNode.Target]
+  ) throws(SQLError) -> TableScan {
+    guard scan.table.materialized == nil else {
+      throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(scan.table.name)\"")
+    }
+    var scan = scan
+    let key = scan.possibleKeySlot ?? newSlot(.bytea)
+    scan.keySlot = key
+    use(.table(scan.table)) { $0.isLocked = true }
+    targets.append(
+      LockNode.Target(table: scan.table, base: scan.base, keySlot: key, strength: clause.strength, wait: clause.wait))
+    // Who locks a row must be one who may change it.
+    if let guarded = rowGuards[scan.base] { scan.guards += try visible(guarded, .update, at: scan.base) }
+    return scan
+  }
+
+  /// Adds what lies between the scans whose columns begin at `bases` and the top of `plan`, from below.
+  ///
+  /// - Returns: the slots that may get other values; nil if none of those scans is in `plan`.
+  private func addRechecks(
+    _ plan: LogicalPlan, _ bases: Set<FrameSlot>, to steps: inout [LockNode.Recheck]
+  ) -> Set<FrameSlot>? {
+    switch plan {
+    case .scan(let scan) where bases.contains(scan.base):
+      steps += scan.guards.map { .test($0) }
+      return Set(plan.ownSlots)
+    case .filter(let input, let condition):
+      guard let changed = addRechecks(input, bases, to: &steps) else { return nil }
+      steps.append(.test(condition))
+      return changed
+    case .project(let input, let items):
+      guard let changed = addRechecks(input, bases, to: &steps) else { return nil }
+      let again = items.filter { item in
+        var used: Set<FrameSlot> = []
+        collectSlots(item.expression, &used)
+        return !used.isDisjoint(with: changed)
+      }
+      steps += again.map { .compute($0.slot, $0.expression) }
+      return changed.union(again.map(\.slot))
+    case .join(let kind, let left, let right, let condition):
+      let sides = [left, right].compactMap { addRechecks($0, bases, to: &steps) }
+      guard !sides.isEmpty else { return nil }
+      let changed = sides.reduce(into: Set<FrameSlot>()) { $0.formUnion($1) }
+      guard let condition else { return changed }
+      guard kind != .inner else {
+        steps.append(.test(condition))
+        return changed
+      }
+      let partner = (kind == .left ? right : left).slots
+      steps.append(.pad(partner.sorted(), unless: condition))
+      return changed.union(partner)
+    case .sort(let input, _), .limit(let input, _, _, _), .barrier(let input):
+      return addRechecks(input, bases, to: &steps)
+    default: return nil
+    }
+  }
+}
+
+extension Syntax.Locking.Strength {
+  var phrase: String {
+    switch self {
+    case .update: "FOR UPDATE"
+    case .noKeyUpdate: "FOR NO KEY UPDATE"
+    case .share: "FOR SHARE"
+    case .keyShare: "FOR KEY SHARE"
+    }
+  }
+}

@@ -1,0 +1,38 @@
+internal import Values
+
+// Views with `security_barrier`. Their readers' conditions must not see the rows that they leave out: a function could tell
+// them, and so could an error. Comparisons of tables' columns can do neither, and go down to the indexes.
+
+extension Planner {
+  func barrier(
+    _ input: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+  ) -> PlanNode {
+    let own = input.slots
+    // What the view computes may fail, too, for rows that it leaves out.
+    var stored: Set<FrameSlot> = []
+    input.forEachNode { if case .scan = $0 { stored.formUnion($0.ownSlots) } }
+    func isHarmless(_ expression: TypedExpression) -> Bool {
+      let read = slots(expression).intersection(own)
+      if read.isEmpty { return !expression.callsVolatile }
+      return read.isSubset(of: stored) && expression.isLeakproofStep && expression.children.allSatisfy(isHarmless)
+    }
+    let above = filters.filter { !isHarmless($0) }
+    let rows = plan(
+      input, needed: needed.union(slots(above)), filters: filters.filter(isHarmless),
+      wanted: wanted.allSatisfy { isHarmless($0.expression) } ? wanted : [], limit: above.isEmpty ? limit : nil)
+    return filtered(rows, above)
+  }
+}
+
+extension TypedExpression {
+  /// Whether this step, its operands aside, neither fails nor does anything, whatever the values.
+  var isLeakproofStep: Bool {
+    switch node {
+    case .column, .constant, .parameter, .and, .or, .not, .isNull, .isTruth, .rowCompare, .cast(_, .relabel): true
+    case .inList(let subject, let list, let function, _):
+      list.allSatisfy { function.comparison(subject.type.id, $0.type.id) != nil }
+    case .quantified(let subject, _, let function, _): function.comparison(subject.type.id, subject.type.id) != nil
+    default: comparison != nil
+    }
+  }
+}
