@@ -45,6 +45,7 @@ struct StatementMark: BitwiseCopyable {
   var writes: WriteSet.Mark
   var reads: Footprint.Mark
   var metadataCount: Int
+  var moveCount: Int
   var savepointCount: Int
   var cursorCount: Int
   var repetitions = 0
@@ -68,6 +69,7 @@ extension Transaction {
     settle()
     unsafe statement = unsafe StatementMark(
       writes: writes.openSavepoint(), reads: footprint.openMark(), metadataCount: metadata.count,
+      moveCount: moves.count,
       savepointCount: savepoints.count, cursorCount: openCursors.count)
     return true
   }
@@ -110,6 +112,7 @@ extension Transaction {
     unsafe footprint.truncate(to: mark.reads)
     unsafe writes.rollback(to: mark.writes)
     metadata.removeLast(metadata.count - mark.metadataCount)
+    moves.removeLast(moves.count - mark.moveCount)
     unsafe statement?.repetitions += 1
     state = .active
     return .again

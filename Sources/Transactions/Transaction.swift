@@ -40,6 +40,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   /// Where nothing is committed: see KeyGap.swift.
   @safe @exclusivity(unchecked) var gap = KeyGap()
   var metadata: [UInt8] = []
+  /// See MovedKeys.swift.
+  var moves: [KeyMove] = []
   /// See StampedWrites.swift.
   var stamped: StampedWrites?
   /// What it has written beyond its memory (Staging/StagedWrites.swift).

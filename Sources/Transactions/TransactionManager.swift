@@ -32,6 +32,7 @@ package final class TransactionManager: Sendable {
   let log: any CommitLog
   package let options: TransactionManagerOptions
   let lockTable = LockTable()
+  let movedKeys = MovedKeys()
   let sequencer: Sequencer
   let counters = TransactionCounters()
   let conflicts: ConflictList

@@ -20,6 +20,15 @@ extension Binder {
         .featureNotSupported, "\(clause.strength.phrase) is not allowed with \(what)", position: place(clause.position))
     }
     var targets: [LockNode.Target] = []
+    func locking(_ plan: LogicalPlan, nullable: Bool) throws(SQLError) -> LogicalPlan {
+      let first = targets.count
+      let marked = try mark(plan, nullable: nullable)
+      guard targets.count > first else { return marked }
+      var node = LockNode(input: marked, targets: Array(targets[first...]))
+      targets.removeSubrange(first...)
+      _ = addRechecks(marked, Set(node.targets.map(\.base)), to: &node.rechecks)
+      return .lock(node)
+    }
     func mark(_ plan: LogicalPlan, nullable: Bool) throws(SQLError) -> LogicalPlan {
       switch plan {
       case .scan(let scan):
@@ -39,7 +48,8 @@ extension Binder {
           kind, try mark(left, nullable: nullable || kind == .right || kind == .full),
           try mark(right, nullable: nullable || kind == .left || kind == .full), condition: condition)
       case .limit(let input, let count, let offset, let ties):
-        return .limit(try mark(input, nullable: nullable), count: count, offset: offset, withTies: ties)
+        // Rows that are skipped, or match no more, do not count.
+        return .limit(try locking(input, nullable: nullable), count: count, offset: offset, withTies: ties)
       case .aggregate(let node): try refuse(plan, node.keys.isEmpty ? "aggregate functions" : "GROUP BY clause")
       case .distinct: try refuse(plan, "DISTINCT clause")
       case .window: try refuse(plan, "window functions")
@@ -48,9 +58,7 @@ extension Binder {
       }
       return plan
     }
-    var node = LockNode(input: try mark(input, nullable: false), targets: targets)
-    _ = addRechecks(node.input, Set(targets.map(\.base)), to: &node.rechecks)
-    return .lock(node)
+    return try locking(input, nullable: false)
   }
 
   /// The slots of the items of FROM that a clause is about: a view or subquery stands for all tables in it.
@@ -90,20 +98,22 @@ extension Binder {
 
   /// Adds what lies between the scans whose columns begin at `bases` and the top of `plan`, from below.
   ///
-  /// - Returns: the slots that may get other values; nil if none of those scans is in `plan`.
+  /// - Parameter lateral: the slots outside of `plan` that it reads, and that may get other values.
+  /// - Returns: the slots that may get other values; nil if `plan` stays as it is.
   private func addRechecks(
-    _ plan: LogicalPlan, _ bases: Set<FrameSlot>, to steps: inout [LockNode.Recheck]
+    _ plan: LogicalPlan, _ bases: Set<FrameSlot>, lateral: Set<FrameSlot>? = nil, to steps: inout [LockNode.Recheck]
   ) -> Set<FrameSlot>? {
     switch plan {
     case .scan(let scan) where bases.contains(scan.base):
       steps += scan.guards.map { .test($0) }
-      return Set(plan.ownSlots)
+      return Set(plan.ownSlots).union(lateral ?? [])
+    case .scan, .oneRow: return lateral
     case .filter(let input, let condition):
-      guard let changed = addRechecks(input, bases, to: &steps) else { return nil }
+      guard let changed = addRechecks(input, bases, lateral: lateral, to: &steps) else { return nil }
       steps.append(.test(condition))
       return changed
     case .project(let input, let items):
-      guard let changed = addRechecks(input, bases, to: &steps) else { return nil }
+      guard let changed = addRechecks(input, bases, lateral: lateral, to: &steps) else { return nil }
       let again = items.filter { item in
         var used: Set<FrameSlot> = []
         collectSlots(item.expression, &used)
@@ -112,7 +122,10 @@ extension Binder {
       steps += again.map { .compute($0.slot, $0.expression) }
       return changed.union(again.map(\.slot))
     case .join(let kind, let left, let right, let condition):
-      let sides = [left, right].compactMap { addRechecks($0, bases, to: &steps) }
+      let first = addRechecks(left, bases, lateral: kind == .right ? nil : lateral, to: &steps)
+      let read = first.map { freeSlots(of: BoundQuery(plan: right, columns: [])).intersection($0) } ?? []
+      let second = addRechecks(right, bases, lateral: kind == .inner && !read.isEmpty ? read : nil, to: &steps)
+      let sides = [first, second].compactMap { $0 }
       guard !sides.isEmpty else { return nil }
       let changed = sides.reduce(into: Set<FrameSlot>()) { $0.formUnion($1) }
       guard let condition else { return changed }
@@ -123,8 +136,8 @@ extension Binder {
       let partner = (kind == .left ? right : left).slots
       steps.append(.pad(partner.sorted(), unless: condition))
       return changed.union(partner)
-    case .sort(let input, _), .limit(let input, _, _, _), .barrier(let input):
-      return addRechecks(input, bases, to: &steps)
+    case .sort(let input, _), .barrier(let input):
+      return addRechecks(input, bases, lateral: lateral, to: &steps)
     default: return nil
     }
   }

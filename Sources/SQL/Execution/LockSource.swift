@@ -59,6 +59,7 @@ final class LockSource: EvaluatingSource {
           guard !isThere else { continue }
           try sqlErrors { () throws(TransactionError) in try transaction.needNewerSnapshot(for: key.array) }
         case .changed:
+          guard try follow(target) else { continue rows }
           guard
             let latest = unsafe try sqlErrors({ () throws(TransactionError) in
               unsafe try transaction.getLatest(key.bytes.buffer)
@@ -81,6 +82,23 @@ final class LockSource: EvaluatingSource {
   private func nextInput() throws(SQLError) -> Bool {
     while let (slot, value) = replaced.popLast() { frame[slot] = value }
     return try input.next()
+  }
+
+  /// Makes `key` that of a row which may have moved; false if it is locked there, and to be skipped.
+  private func follow(_ target: LockNode.Target) throws(SQLError) -> Bool {
+    let place = try sqlErrors { () throws(TransactionError) in
+      unsafe try state.transaction.follow(key.bytes.buffer, target.lockStrength, target.waitPolicy)
+    }
+    switch place {
+    case .undisturbed: break
+    case .skipped: return false
+    case .at(let now):
+      key.removeAll()
+      key.append(now)
+      keep(target.keySlot)
+      frame[target.keySlot] = Value(arena.copy(key.bytes))
+    }
+    return true
   }
 
   private func keep(_ slot: FrameSlot) { replaced.append((slot, frame[slot])) }

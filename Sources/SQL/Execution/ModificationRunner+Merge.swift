@@ -86,6 +86,8 @@ extension ModificationRunner {
     try findMember()
     for place in planned.rowPlaces { old[place] = state.frame[base + place] }
     var isLocked = false
+    // Another transaction may move the row.
+    let matched = unsafe key.array
     while true {
       let strength: LockStrength
       let action = try clause(of: clauses, isMatched: true)
@@ -95,7 +97,7 @@ extension ModificationRunner {
       case .update(_, _, let own)?: strength = own
       }
       if !isLocked {
-        guard unsafe !visited.contains(key.array) else {
+        guard !visited.contains(matched) else {
           throw SQLError(
             .cardinalityViolation, "MERGE command cannot affect row a second time",
             hint: "Ensure that not more than one source row matches any one target row.")
@@ -106,13 +108,15 @@ extension ModificationRunner {
         }
         if outcome != .unchanged {
           isLocked = true
-          guard try readAgain() else { return nil }
+          // Whatever the clauses choose then.
+          _ = try sqlErrors { () throws(TransactionError) in unsafe try transaction.lock(key.bytes.buffer, .update) }
+          guard try readAgain(.update) else { return nil }
           continue
         }
         try loadWhole()
       }
       if isPart, unsafe !claim(key.array) { return false }
-      unsafe visited.insert(key.array)
+      visited.insert(matched)
       if case .update(let places, let values, _)? = action {
         try obeyPolicies(.mergeUpdate)
         return try mergeUpdate(places, values)
@@ -120,22 +124,6 @@ extension ModificationRunner {
       try obeyPolicies(.mergeDelete)
       return try deleteLocked()
     }
-  }
-
-  /// Reads the row, which has changed, as it is; false if it is gone, or the condition does not find it any more.
-  private func readAgain() throws(SQLError) -> Bool {
-    let transaction = unsafe state.transaction!
-    let latest = unsafe try sqlErrors { () throws(TransactionError) in
-      // Whatever the clauses choose then.
-      _ = unsafe try transaction.lock(key.bytes.buffer, .update, .wait)
-      return unsafe try transaction.getLatest(key.bytes.buffer)
-    }
-    guard let latest = unsafe latest else { return false }
-    if state.isViewed { lockedRow = unsafe Array(latest) }
-    try loadOld(unsafe Bytes(latest))
-    show(old, at: base)
-    guard let recheck else { return true }
-    return unsafe try recheck.holds(state.frame, &evaluator.context)
   }
 
   private func mergeUpdate(_ places: [Int], _ values: [CompiledExpression]) throws(SQLError) -> Bool {

@@ -172,29 +172,30 @@ final class ModificationRunner {
       target = named
       // A kept plan would keep them, too.
       if !visited.isEmpty { visited = [] }
+      hasFollowed = false
+      postponed = nil
       if !changed.isEmpty { changed.removeAll(keepingCapacity: changed.count < 16) }
     }
     var count = 0
     // Where opening fails, too: a join reads one side of itself there.
     defer { source.close() }
     try source.open()
-    if planned.mustMaterialize {
-      let found = KeptRows(width: planned.saved.count, limitBytes: state.services.workMemoryBytes) {
-        [unowned state] () throws(SQLError) in try state.services.temporaryFile()
+    isReading = true
+    while try source.next() {
+      if planned.mustMaterialize {
+        try postpone()
+      } else if try change() {
+        count += 1
+        unsafe try give(row)
       }
-      while try source.next() { try found.append(state.frame, planned.saved) }
+    }
+    isReading = false
+    if let found = postponed {
       source.close()
       let reader = KeptReader(found)
       for index in 0..<found.count {
         try state.stop.check()
         try reader.load(index, state.frame, planned.saved)
-        if try change() {
-          count += 1
-          unsafe try give(row)
-        }
-      }
-    } else {
-      while try source.next() {
         if try change() {
           count += 1
           unsafe try give(row)
@@ -206,6 +207,18 @@ final class ModificationRunner {
     members?.finish()
     return count
   }
+
+  /// Keeps the source's row until all are read: the source would meet what is written for it.
+  private func postpone() throws(SQLError) {
+    if postponed == nil {
+      postponed = KeptRows(width: planned.saved.count, limitBytes: state.services.workMemoryBytes) {
+        [unowned state] () throws(SQLError) in try state.services.temporaryFile()
+      }
+    }
+    try postponed?.append(state.frame, planned.saved)
+  }
+  private var postponed: KeptRows?
+  private var isReading = false
 
   /// Runs `body`, which writes. Under a WITH that changes rows all that the statement reads is what was before it
   /// (`StatementRunner`); to write, and to find conflicts, is to see everything.
@@ -324,7 +337,9 @@ final class ModificationRunner {
         key.bytes, old: before, moved: (row, destination.writer), state.transaction, &evaluator.context)
     }
     try after(.delete, old: before, new: nil)
+    let source = unsafe key.array
     guard try insertNew(.update) else { return false }
+    unsafe source.withUnsafeBytes { unsafe state.transaction.noteMove(from: $0, to: writer.lastKey.buffer) }
     try collect(.update, old: old, new: new)
     show(new, at: base)
     if !returning.isEmpty { state.frame[planned.bound.keySlot] = Value(writer.lastKey) }
@@ -520,24 +535,50 @@ final class ModificationRunner {
     let outcome = try sqlErrors { () throws(TransactionError) in
       unsafe try transaction.lock(key.bytes.buffer, lockStrength, .wait)
     }
-    if isPart, unsafe !claim(key.array) { return false }
     if outcome == .unchanged {
+      if isPart, unsafe !claim(key.array) { return false }
       for place in planned.rowPlaces { old[place] = state.frame[base + place] }
       try loadWhole()
       // The statement itself may have changed the row already: an update changes it once.
       return unsafe !isJoined || visited.insert(key.array).inserted
     }
-    guard
-      let latest = unsafe try sqlErrors({ () throws(TransactionError) in
-        unsafe try transaction.getLatest(key.bytes.buffer)
-      })
-    else { return false }
+    guard try readAgain(lockStrength), unsafe !isPart || claim(key.array) else { return false }
+    return unsafe !(isJoined || hasFollowed) || visited.insert(key.array).inserted
+  }
+
+  /// Reads the row under `key`, which has changed, where and as it is now; false if it is gone or does not match any more.
+  func readAgain(_ strength: LockStrength) throws(SQLError) -> Bool {
+    let transaction = unsafe state.transaction!
+    let place = try sqlErrors { () throws(TransactionError) in unsafe try transaction.follow(key.bytes.buffer, strength)
+    }
+    if case .at(let now) = place {
+      hasFollowed = true
+      if isReading, unsafe now != key.array {
+        try postpone()
+        return false
+      }
+      // Who names a partition does not follow a row out of it.
+      let storage = now.prefix(KeySpace.prefixLength)
+      guard members?.has(storage) ?? storage.elementsEqual(KeySpace.prefix(planned.bound.table.storage)) else {
+        return false
+      }
+      unsafe key.removeAll()
+      unsafe key.append(now)
+      try findMember()
+    }
+    let latest = unsafe try sqlErrors { () throws(TransactionError) in
+      unsafe try transaction.getLatest(key.bytes.buffer)
+    }
+    guard let latest = unsafe latest else { return false }
     if state.isViewed { lockedRow = unsafe Array(latest) }
     try loadOld(unsafe Bytes(latest))
     show(old, at: base)
-    if let recheck, unsafe !(try recheck.holds(state.frame, &evaluator.context)) { return false }
-    return unsafe !isJoined || visited.insert(key.array).inserted
+    if hasFollowed { state.frame[planned.bound.keySlot] = unsafe Value(oldArena.copy(key.bytes)) }
+    guard let recheck else { return true }
+    return unsafe try recheck.holds(state.frame, &evaluator.context)
   }
+  /// Whether others have moved rows meanwhile: two keys may lead to one row then.
+  private var hasFollowed = false
   var visited: Set<[UInt8]> = []
   /// The row as it was locked, where that is newer than what the statement reads.
   var lockedRow: [UInt8]?

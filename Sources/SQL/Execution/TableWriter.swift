@@ -423,7 +423,10 @@ final class TableWriter {
     unsafe rowBytes.removeAll()
     try unsafe layout.encode(new.pointer, into: &rowBytes)
     try sqlErrors { () throws(TransactionError) in
-      if moved { unsafe try transaction.delete(rowKey.buffer) }
+      if moved {
+        unsafe try transaction.delete(rowKey.buffer)
+        unsafe transaction.noteMove(from: rowKey.buffer, to: key.bytes.buffer)
+      }
       unsafe try transaction.put(key.bytes.buffer, rowBytes.bytes.buffer)
     }
     for index in indexes { try moveEntry(index, old, new, oldRowKey: rowKey, transaction, &context) }

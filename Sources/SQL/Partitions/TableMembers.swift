@@ -150,6 +150,11 @@ final class TableMembers {
     return member
   }
 
+  /// Whether the keys of one of its tables begin so.
+  func has(_ prefix: ArraySlice<UInt8>) -> Bool {
+    byStorage[prefix.suffix(4).reduce(0) { $0 << 8 | UInt32($1) }] != nil
+  }
+
   /// The table that holds the row under `key`.
   func holding(_ key: Bytes) throws(SQLError) -> WrittenTable {
     guard key.count >= KeySpace.prefixLength, let table = byStorage[UInt32(bigEndian: key.load(1, as: UInt32.self))]

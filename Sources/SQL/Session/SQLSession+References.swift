@@ -175,21 +175,26 @@ extension SQLSession {
   private func lockReferenced(
     _ parent: TableDescriptor, _ index: IndexDescriptor, _ key: Bytes, _ transaction: Transaction
   ) throws(SQLError) -> Bool {
+    func lock(_ row: Bytes) throws(SQLError) -> Bool {
+      try sqlErrors { () throws(TransactionError) in
+        _ = unsafe try transaction.lock(row.buffer, .keyShare, .wait)
+        return unsafe try transaction.getLatest(row.buffer) != nil
+      }
+    }
+    if index.isPrimary { return try lock(key) }
+    // While the lock is waited for, the entry may come to name another row: one with a new primary key, say.
     var rowKey = ByteBuffer(capacity: 64)
-    if index.isPrimary {
-      rowKey.append(key)
-    } else {
-      guard
-        let entry = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.getLatest(key.buffer) }
-        )
-      else { return false }
+    var locked = ByteBuffer(capacity: 64)
+    var isThere = false
+    while let entry = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.getLatest(key.buffer)
+    }) {
+      rowKey.removeAll()
       try IndexEntry.rowKey(unsafe Bytes(entry), key: key, table: parent.storage, into: &rowKey)
+      if rowKey.bytes.equals(locked.bytes) { return isThere }
+      isThere = try lock(rowKey.bytes)
+      swap(&rowKey, &locked)
     }
-    return try sqlErrors { () throws(TransactionError) in
-      _ = unsafe try transaction.lock(rowKey.bytes.buffer, .keyShare, .wait)
-      guard unsafe try transaction.getLatest(rowKey.bytes.buffer) != nil else { return false }
-      return index.isPrimary ? true : unsafe try transaction.getLatest(key.buffer) != nil
-    }
+    return false
   }
 
   // MARK: The referenced side

@@ -7,7 +7,7 @@ extension Transaction {
       SavepointState(
         serial: savepointSerial, writes: writes.openSavepoint(), heldCount: held.count,
         claimedCount: claim?.taken.count ?? 0, rangeLockCount: rangeLocks.count, metadataCount: metadata.count,
-        reads: footprint.mark))
+        moveCount: moves.count, reads: footprint.mark))
     return Savepoint(depth: savepoints.count - 1, serial: savepointSerial)
   }
 
@@ -27,6 +27,7 @@ extension Transaction {
     unsafe writes.rollback(to: mark.writes)
     let isWhole = returnStaged(to: mark.writes)
     metadata.removeLast(metadata.count - mark.metadataCount)
+    moves.removeLast(moves.count - mark.moveCount)
     if unsafe held.count > mark.heldCount || rangeLocks.count > mark.rangeLockCount {
       manager.lockTable.unlock(self, downTo: mark.heldCount, ranges: mark.rangeLockCount, keepsClaim: true) {
         entry, strength in
@@ -73,5 +74,6 @@ struct SavepointState {
   var claimedCount: Int
   var rangeLockCount: Int
   var metadataCount: Int
+  var moveCount: Int
   var reads: Footprint.Mark
 }

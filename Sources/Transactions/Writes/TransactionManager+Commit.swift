@@ -48,7 +48,8 @@ extension TransactionManager {
       if transaction.staged != nil { try transaction.stage() }
       let batch = unsafe try transaction.encodeBatch()
       pace()
-      let version = unsafe try enterSequencer(transaction, batch)
+      let moved = transaction.moves.isEmpty ? nil : movedKeys.enter(transaction.moves, term: transaction.term)
+      let version = unsafe try enterSequencer(transaction, batch, moved)
       // A reader that has stamped writes, and whose snapshot has turned out to be safe, is in no graph.
       if transaction.certifierPlace >= 0 { forgetSnapshot(transaction) }
       releaseSnapshot(transaction)
@@ -73,7 +74,7 @@ extension TransactionManager {
 
   /// Steps 2 to 7.
   private func enterSequencer(
-    _ transaction: Transaction, _ batch: EncodedBatch
+    _ transaction: Transaction, _ batch: EncodedBatch, _ moved: MovedKeys.Commit?
   ) throws(TransactionError) -> Version {
     try enterInTurn(transaction)
     defer { sequencer.latch.unlock() }
@@ -90,6 +91,7 @@ extension TransactionManager {
       }
     } catch { throw .log(error) }
     sequencer.addInFlight(transaction, version)
+    if let moved { movedKeys.sequenced(moved, at: version) }
     let entering = unsafe start == 0 ? 0 : CertificationTiming.now
     if unsafe transaction.isTracked { enterGraph(transaction, version.rawValue) }
     if start != 0 { unsafe sequencer.timing.add(certified - start + CertificationTiming.now - entering) }
