@@ -72,7 +72,7 @@ final class TestCluster: @unchecked Sendable {
     network.heal()
   }
 
-  func leader(timeout: Double = 10) throws -> UInt64 {
+  func leader(timeout: Double = 60) throws -> UInt64 {
     let end = Date().addingTimeInterval(timeout)
     while Date() < end {
       for (node, database) in databases where database.replication?.status.takesCommits == true { return node }

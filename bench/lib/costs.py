@@ -6,6 +6,8 @@ import cases
 
 # Inserts a second in the stall cases: far below what either server takes, so that a latency is its own and not a queue's.
 RATE = 4000
+# The least that `synod serve --memory` takes, in MiB.
+LEAST_MEMORY = 256
 
 
 def costs(options):
@@ -21,11 +23,11 @@ def costs(options):
     note = (
         "proportional set size of all its processes: freshly started, the most meanwhile, and 2 s after; PostgreSQL does not "
         "count what the kernel caches for it, and has 128 MB of buffers; SynodDB's cache may grow to 256 MB")
-    for position, (label, load) in enumerate((
-            ("32 clients of TPC-B", transactions), ("pgbench -i, whose COPY is one transaction", initialisation))):
+    loads = (("32 clients of TPC-B", transactions), ("pgbench -i, whose COPY is one transaction", initialisation))
+    for position, (bound, (label, load)) in enumerate((bound, load) for bound in (None, LEAST_MEMORY) for load in loads):
         found.append(cases.Case(
-            "costs", "Memory of a server", label, position, cases.SQL,
-            lambda world, system, load=load: memory(world, system, load), note))
+            "costs", "Memory of a server", label + (f", SynodDB with --memory {bound}" if bound else ""), position, cases.SQL,
+            lambda world, system, load=load, bound=bound: memory(world, system, load, bound), note))
     return found
 
 
@@ -48,8 +50,9 @@ def initialisation(world, server):
     return lambda: cases.prepared(server, "pgbench", cases.make_pgbench(world))
 
 
-def memory(world, system, load):
-    server = getattr(world, "start_" + system)(system + "-memory")
+def memory(world, system, load, bound):
+    more = {"more": ["--http", "off", "--memory", str(bound)]} if bound and system == "synod" else {}
+    server = getattr(world, "start_" + system)(system + "-memory", **more)
     try:
         time.sleep(0.5)
         rest = server.memory_bytes()
@@ -63,13 +66,14 @@ def memory(world, system, load):
         watcher = threading.Thread(target=watch)
         watcher.start()
         try:
-            run()
+            figures = run()
         finally:
             done.set()
             watcher.join()
         time.sleep(0 if world.options.small else 2)
         after = server.memory_bytes()
         megabyte = 1 << 20
-        return {"rest_mb": rest / megabyte, "load_mb": max([after, *most]) / megabyte, "after_mb": after / megabyte}
+        speed = {"per_second": figures["per_second"]} if load is transactions else {}
+        return {"rest_mb": rest / megabyte, "load_mb": max([after, *most]) / megabyte, "after_mb": after / megabyte, **speed}
     finally:
         server.stop()

@@ -134,9 +134,9 @@ extension Binder {
         if with.recursive, case .setOperation(let operation) = query.body, operation.kind == .union {
           id = try recursive(table, query, operation, scope)
         } else {
-          let first = subqueries.count
+          let (firstQuery, firstTable) = (subqueries.count, commonTables.count)
           id = try add(table, query, scope)
-          if table.materialized == false, canRepeat(id, subqueries[first...]) {
+          if table.materialized == false, canRepeat(id, subqueries[firstQuery...], commonTables[firstTable...]) {
             // The scope gets more names.
             let seen = Scope(parent: scope.parent)
             seen.commonTables = scope.commonTables
@@ -169,10 +169,15 @@ extension Binder {
     return try add(table, .query(try settled(try bind(query, parent: scope))))
   }
 
-  /// Whether a common table, with the subqueries in it, means the same when it is bound and computed again.
-  private func canRepeat(_ id: Int, _ subqueries: ArraySlice<BoundSubquery>) -> Bool {
-    guard !definesView, case .query(let query) = commonTables[id].body else { return false }
-    let isSteady = ([query] + subqueries.map(\.query)).allSatisfy {
+  /// Whether a common table means the same when it is bound and computed again.
+  ///
+  /// - Parameter tables: it, and those that were bound with it.
+  private func canRepeat(_ id: Int, _ subqueries: ArraySlice<BoundSubquery>, _ tables: ArraySlice<BoundCommonTable>)
+    -> Bool
+  {
+    guard !definesView else { return false }
+    let bodies = tables.compactMap { if case .query(let query) = $0.body { query } else { nil } }
+    let isSteady = (bodies + subqueries.map(\.query)).allSatisfy {
       $0.plan.isRepeatable && !$0.columns.contains(where: \.expression.callsVolatile)
     }
     return isSteady && freeSlots(ofCommonTable: id).isEmpty && recursions(around: id).isEmpty

@@ -84,15 +84,15 @@ final class LockSource: EvaluatingSource {
     return try input.next()
   }
 
-  /// Makes `key` that of a row which may have moved; false if it is locked there, and to be skipped.
+  /// Makes `key` that of a row which may have moved; false if it is to be passed over.
   private func follow(_ target: LockNode.Target) throws(SQLError) -> Bool {
     let place = try sqlErrors { () throws(TransactionError) in
       unsafe try state.transaction.follow(key.bytes.buffer, target.lockStrength, target.waitPolicy)
     }
     switch place {
-    case .undisturbed: break
-    case .skipped: return false
-    case .at(let now):
+    case .unmoved: break
+    case .away: return false
+    case .moved(let now):
       key.removeAll()
       key.append(now)
       keep(target.keySlot)

@@ -172,7 +172,6 @@ final class ModificationRunner {
       target = named
       // A kept plan would keep them, too.
       if !visited.isEmpty { visited = [] }
-      hasFollowed = false
       postponed = nil
       if !changed.isEmpty { changed.removeAll(keepingCapacity: changed.count < 16) }
     }
@@ -543,7 +542,7 @@ final class ModificationRunner {
       return unsafe !isJoined || visited.insert(key.array).inserted
     }
     guard try readAgain(lockStrength), unsafe !isPart || claim(key.array) else { return false }
-    return unsafe !(isJoined || hasFollowed) || visited.insert(key.array).inserted
+    return unsafe !isJoined || visited.insert(key.array).inserted
   }
 
   /// Reads the row under `key`, which has changed, where and as it is now; false if it is gone or does not match any more.
@@ -551,9 +550,9 @@ final class ModificationRunner {
     let transaction = unsafe state.transaction!
     let place = try sqlErrors { () throws(TransactionError) in unsafe try transaction.follow(key.bytes.buffer, strength)
     }
-    if case .at(let now) = place {
-      hasFollowed = true
-      if isReading, unsafe now != key.array {
+    if case .away = place { return false }
+    if case .moved(let now) = place {
+      if isReading {
         try postpone()
         return false
       }
@@ -573,12 +572,10 @@ final class ModificationRunner {
     if state.isViewed { lockedRow = unsafe Array(latest) }
     try loadOld(unsafe Bytes(latest))
     show(old, at: base)
-    if hasFollowed { state.frame[planned.bound.keySlot] = unsafe Value(oldArena.copy(key.bytes)) }
+    if case .moved = place { state.frame[planned.bound.keySlot] = unsafe Value(oldArena.copy(key.bytes)) }
     guard let recheck else { return true }
     return unsafe try recheck.holds(state.frame, &evaluator.context)
   }
-  /// Whether others have moved rows meanwhile: two keys may lead to one row then.
-  private var hasFollowed = false
   var visited: Set<[UInt8]> = []
   /// The row as it was locked, where that is newer than what the statement reads.
   var lockedRow: [UInt8]?

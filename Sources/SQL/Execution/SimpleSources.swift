@@ -109,7 +109,8 @@ final class ProjectSource: EvaluatingSource {
   ) throws(SQLError) {
     self.input = input
     slots = items.map(\.slot)
-    expressions = try compile(items.map(\.expression))
+    expressions = try compile(
+      items.map { (item) throws(SQLError) in try SteadyValue.keeping(in: item.expression, state) })
     super.init(state)
   }
   override func open() throws(SQLError) {

@@ -11,15 +11,22 @@ extension Planner {
     // What the view computes may fail, too, for rows that it leaves out.
     var stored: Set<FrameSlot> = []
     input.forEachNode { if case .scan = $0 { stored.formUnion($0.ownSlots) } }
-    func isHarmless(_ expression: TypedExpression) -> Bool {
-      let read = slots(expression).intersection(own)
-      if read.isEmpty { return !expression.callsVolatile }
-      return read.isSubset(of: stored) && expression.isLeakproofStep && expression.children.allSatisfy(isHarmless)
+    func isSilent(_ expression: TypedExpression) -> Bool {
+      !expression.contains { !$0.isLeakproofStep } && slots(expression).intersection(own).isSubset(of: stored)
+    }
+    func isHarmless(_ condition: TypedExpression) -> Bool {
+      switch condition.node {
+      // Under these, an operand that fails would tell what the others have found.
+      case .and, .or, .not: return isSilent(condition)
+      default:
+        return condition.isLeakproofStep && slots(condition).intersection(own).isSubset(of: stored)
+          && condition.children.allSatisfy { isSilent($0) || slots($0).isDisjoint(with: own) && !$0.callsVolatile }
+      }
     }
     let above = filters.filter { !isHarmless($0) }
     let rows = plan(
       input, needed: needed.union(slots(above)), filters: filters.filter(isHarmless),
-      wanted: wanted.allSatisfy { isHarmless($0.expression) } ? wanted : [], limit: above.isEmpty ? limit : nil)
+      wanted: wanted.allSatisfy { isSilent($0.expression) } ? wanted : [], limit: above.isEmpty ? limit : nil)
     return filtered(rows, above)
   }
 }

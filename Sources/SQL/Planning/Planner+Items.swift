@@ -34,6 +34,13 @@ extension Planner {
     where slots(query).isDisjoint(with: own) && !query.callsVolatile {
       for (place, key) in index.keys.enumerated() {
         guard let parts = key.items, parts.serves(symbol), isSubject(subject, key, scan) else { continue }
+        // The whole table would be read, where another index may help.
+        if let known = query.constantValue, case let arena = Arena(initialBytes: 64),
+          case .anything? = withExtendedLifetime(
+            arena, { try? parts.need(symbol, known.value(in: arena), query.type.id) })
+        {
+          continue
+        }
         return ItemCondition(place: place, parts: parts, symbol: symbol, query: query)
       }
     }

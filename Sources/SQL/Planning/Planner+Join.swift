@@ -193,10 +193,13 @@ extension Planner {
 
   /// Whether the join's condition gives every column of a unique key. That of a table with members may not hold for all of them.
   private func hasOnePartner(_ leaf: JoinLeaf) -> Bool {
-    guard let scan = leaf.plan.scannedTable, scan.asOf == nil, !leaf.on.contains(where: \.callsVolatile),
-      scan.isOnly || !binder.catalog.hasMembers(scan.table)
-    else { return false }
+    guard !leaf.on.contains(where: \.callsVolatile) else { return false }
     let known = KeyConditions.find(leaf.on.map(\.withoutRelabelledOperands), own: leaf.slots) { self.slots($0) }
+    if let keys = leaf.plan.groupKeys, leaf.plan.isRepeatable {
+      return keys.allSatisfy { key in known.contains { $0.bound?.isSingle == true && $0.subject.columnSlot == key } }
+    }
+    guard let scan = leaf.plan.scannedTable, scan.asOf == nil, scan.isOnly || !binder.catalog.hasMembers(scan.table)
+    else { return false }
     return scan.table.indexes.contains { index in
       index.refusesDuplicates && index.predicate == nil
         && index.keys.allSatisfy { key in
@@ -323,5 +326,16 @@ extension Planner {
     let node = joinedAsWhole(
       .full, a, left.slots, b, right.slots, conditions, rows: a.rows + b.rows, needed: inner)
     return filtered(node, filters)
+  }
+}
+
+extension LogicalPlan {
+  /// Where its rows are groups: the slots in which no two are equal.
+  fileprivate var groupKeys: [FrameSlot]? {
+    switch self {
+    case .aggregate(let node) where node.sets.count == 1: node.keys.map(\.slot)
+    case .filter(let input, _), .project(let input, _): input.groupKeys
+    default: nil
+    }
   }
 }

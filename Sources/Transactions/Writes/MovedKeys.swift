@@ -8,7 +8,7 @@ internal import Synchronization
 //
 // 1. A transaction notes its moves. They are entered before it is sequenced, and count from when it has a version.
 // 2. Moves have serial numbers in the order in which they were made. From 1 → 2 the way leads on to a later 2 → 3, not to an
-//    earlier one, which made room.
+//    earlier one, which made room. Where another row has arrived first, the one that was there has been deleted.
 // 3. Memory is bounded: what is forgotten looks like a deletion.
 
 /// The moves of recent commits.
@@ -16,7 +16,7 @@ final class MovedKeys: Sendable {
   /// What one generation may take, and one transaction.
   static let limitSizeBytes = 16 << 20
   /// What a move takes beside its keys.
-  static let overheadSizeBytes = 200
+  static let overheadSizeBytes = 380
 
   /// Of the transaction that made some moves.
   final class Commit: Sendable {
@@ -25,8 +25,10 @@ final class MovedKeys: Sendable {
     let version = Atomic<UInt64>(0)
     init(term: UInt64) { self.term = term }
   }
-  private struct Move {
-    var destination: [UInt8]
+  /// A move as one of its two keys knows it.
+  fileprivate struct Move {
+    /// Nil where it ends.
+    var destination: [UInt8]?
     var serial: UInt64
     var commit: Commit
   }
@@ -53,6 +55,7 @@ final class MovedKeys: Sendable {
         all.serial += 1
         all.young[move.source, default: []].append(
           Move(destination: move.destination, serial: all.serial, commit: commit))
+        all.young[move.destination, default: []].append(Move(destination: nil, serial: all.serial, commit: commit))
       }
     }
     return commit
@@ -64,10 +67,8 @@ final class MovedKeys: Sendable {
     newest.store(version.rawValue, ordering: .releasing)
   }
 
-  /// Where the first move away from `key` led that lies behind both `snapshot` and `serial`, which becomes its own.
-  fileprivate func destination(
-    of key: [UInt8], after snapshot: Version, term: UInt64, _ serial: inout UInt64
-  ) -> [UInt8]? {
+  /// The first move from or to `key` that lies behind both `snapshot` and `serial`.
+  fileprivate func move(at key: [UInt8], after snapshot: Version, term: UInt64, serial: UInt64) -> Move? {
     func first(_ moves: [Move]?) -> Move? {
       var found: Move?
       for move in (moves ?? []).reversed() {
@@ -78,9 +79,7 @@ final class MovedKeys: Sendable {
       }
       return found
     }
-    guard let move = generations.withLock({ first($0.old[key]) ?? first($0.young[key]) }) else { return nil }
-    serial = move.serial
-    return move.destination
+    return generations.withLock { first($0.old[key]) ?? first($0.young[key]) }
   }
 }
 
@@ -94,12 +93,12 @@ struct KeyMove {
 
 /// Where a row is that has changed.
 package enum Whereabouts {
-  /// No row at all has moved since the snapshot.
-  case undisturbed
-  /// Under this key, which is locked, if anywhere. It may be the one that was asked for.
-  case at([UInt8])
-  /// Under a key that another one has locked.
-  case skipped
+  /// Under its key, if anywhere.
+  case unmoved
+  /// Under this other key, which is locked, if anywhere.
+  case moved([UInt8])
+  /// Deleted, or locked by another one and to be skipped.
+  case away
 }
 
 extension Transaction {
@@ -117,13 +116,13 @@ extension Transaction {
     _ key: UnsafeRawBufferPointer, _ strength: LockStrength, _ wait: WaitPolicy = .wait
   ) throws(TransactionError) -> Whereabouts {
     let snapshot = try currentSnapshot()
-    guard manager.movedKeys.newest.load(ordering: .acquiring) > snapshot.rawValue else { return .undisturbed }
+    guard manager.movedKeys.newest.load(ordering: .acquiring) > snapshot.rawValue else { return .unmoved }
     var current = unsafe Array(key)
     var serial: UInt64 = 0
-    while let next = manager.movedKeys.destination(of: current, after: snapshot, term: term, &serial) {
-      if try lock(next, strength, wait) == .skipped { return .skipped }
-      current = next
+    while let move = manager.movedKeys.move(at: current, after: snapshot, term: term, serial: serial) {
+      guard let next = move.destination, try lock(next, strength, wait) != .skipped else { return .away }
+      (current, serial) = (next, move.serial)
     }
-    return .at(current)
+    return unsafe current.elementsEqual(key) ? .unmoved : .moved(current)
   }
 }

@@ -64,8 +64,8 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     switch self {
     case .lexemes: symbol == "@@" || symbol == "@@@"
     case .elements: ["@>", "<@", "&&", "=", "= ANY"].contains(symbol)
-    case .members: ["@>", "?", "?|", "?&"].contains(symbol)
-    case .paths: symbol == "@>"
+    case .members: ["@>", "?", "?|", "?&", "@?", "@@"].contains(symbol)
+    case .paths: ["@>", "@?", "@@"].contains(symbol)
     case .trigrams: ["%", "%>", "%>>", "~~", "~~*", "="].contains(symbol)
     case .pairs: ["@>", "?", "?|", "?&"].contains(symbol)
     case .spans: ["&&", "@>", "<@", "="].contains(symbol)
@@ -88,7 +88,7 @@ package enum ItemNeed: Sendable {
   indirect case all([ItemNeed])
   indirect case any([ItemNeed])
 
-  fileprivate static func all(of parts: [ItemNeed]) -> ItemNeed {
+  static func all(of parts: [ItemNeed]) -> ItemNeed {
     var kept: [ItemNeed] = []
     for part in parts {
       switch part {
@@ -101,7 +101,7 @@ package enum ItemNeed: Sendable {
     return kept.isEmpty ? .anything : kept.count == 1 ? kept[0] : .all(kept)
   }
 
-  fileprivate static func any(of parts: [ItemNeed]) -> ItemNeed {
+  static func any(of parts: [ItemNeed]) -> ItemNeed {
     var kept: [ItemNeed] = []
     for part in parts {
       switch part {
@@ -137,7 +137,7 @@ extension ItemClass {
   }
   private static let noElements: [UInt8] = [2]
 
-  private static func text(_ mark: UInt8, _ text: String) -> [UInt8] {
+  static func text(_ mark: UInt8, _ text: String) -> [UInt8] {
     var buffer = ByteBuffer(capacity: text.utf8.count + 2)
     buffer.append(mark)
     // A document may hold the character 0, which would end the item.
@@ -178,7 +178,7 @@ extension ItemClass {
 
   // MARK: Documents
 
-  private static func scalar(_ json: JSON, isElement: Bool) throws(SQLError) -> [UInt8] {
+  static func scalar(_ json: JSON, isElement: Bool) throws(SQLError) -> [UInt8] {
     switch json {
     case .string(let text): return self.text(isElement ? 1 : 2, text)
     case .number(let digits):
@@ -213,12 +213,21 @@ extension ItemClass {
     case .array(let elements): for element in elements { try paths(element, above, &items) }
     case .object(let list):
       for (key, value) in list {
-        try paths(value, Bytes.with(key) { StableHash.bytes($0, seed: above &+ 1) }, &items)
+        try paths(value, names(key, below: above), &items)
       }
-    default:
-      let hash = Bytes.with(try scalar(json, isElement: false)) { StableHash.bytes($0, seed: above &+ 2) }
-      items.append((0..<8).map { UInt8(truncatingIfNeeded: hash >> UInt64(56 - 8 * $0)) })
+    default: items.append(try item(json, below: above))
     }
+  }
+
+  /// The hash of the names that lead to a member.
+  static func names(_ name: String, below above: UInt64) -> UInt64 {
+    Bytes.with(name) { StableHash.bytes($0, seed: above &+ 1) }
+  }
+
+  /// Of `jsonb_path_ops`.
+  static func item(_ json: JSON, below names: UInt64) throws(SQLError) -> [UInt8] {
+    let hash = Bytes.with(try scalar(json, isElement: false)) { StableHash.bytes($0, seed: names &+ 2) }
+    return (0..<8).map { UInt8(truncatingIfNeeded: hash >> UInt64(56 - 8 * $0)) }
   }
 
   // MARK: Conditions
@@ -239,6 +248,8 @@ extension ItemClass {
         ItemNeed.item(ItemClass.name($0.bytes))
       }
       return symbol == "?|" ? .any(of: names) : .all(of: names)
+    case (_, "@?"): return try PathItems(parts: self).finding(try JSONPath.of(query).root, from: .root)
+    case (_, "@@"): return try PathItems(parts: self).holding(try JSONPath.of(query).root, at: .root)
     case (_, "?"): return .item(ItemClass.text(1, query.string))
     case (_, "?|"), (_, "?&"):
       let keys = try JSONFunctions.keys(query).compactMap { $0 }.map { ItemNeed.item(ItemClass.text(1, $0)) }

@@ -84,11 +84,11 @@ SELECT count(*) FROM (SELECT generate_series(1, 10000000000)) s
 -- function for each row
 SELECT count(*) FROM generate_series(1, 10000000000) a WHERE md5(a::text) = ''
 -- regular expression with many states
-SELECT repeat('ab', 4000000) ~ '(a|b){100}c'
+SELECT repeat((SELECT string_agg(translate(md5(i::text), '0123456789cdef', 'ababababababab'), '') FROM generate_series(1, 1000) i), 250) ~ 'a(a|b){100}c'
 -- regular expression that refers back
 SELECT repeat('a', 20000) ~ '(a*)(a*)\1\2b'
 -- regular expression that looks behind
-SELECT regexp_count(repeat('a', 60000), '(?<=b+c)a')
+SELECT regexp_count(repeat('a', 600000), '(?<=ba+)a')
 -- regular expression for each row
 SELECT count(*) FROM generate_series(1, 10000000000) a WHERE a::text ~ '^(x+x+)+y$'
 -- like over a long text

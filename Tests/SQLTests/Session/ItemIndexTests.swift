@@ -81,6 +81,56 @@ import Testing
     }
   }
 
+  /// Random JSON paths find the same of random documents with an index as without.
+  @Test(arguments: ["jsonb_ops", "jsonb_path_ops"], [1, 2] as [UInt64])
+  func pathsFindTheSame(_ parts: String, _ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    func one(_ choices: String...) -> String { choices[random.below(choices.count)] }
+    func scalar() -> String { one("1", "1.0", "2", #""a""#, #""x""#, #""number""#, "true", "null") }
+    func document(_ depth: Int) -> String {
+      switch depth == 0 ? 0 : random.below(5) {
+      case 0: scalar()
+      case 1: "[" + (0..<random.below(3)).map { _ in document(depth - 1) }.joined(separator: ", ") + "]"
+      default: #"{"\#(one("a", "b"))": \#(document(depth - 1)), "\#(one("b", "key"))": \#(document(depth - 1))}"#
+      }
+    }
+    func path(_ start: String, _ depth: Int) -> String {
+      let steps = (0..<random.below(4)).map { _ in
+        depth > 0 && random.below(3) == 0
+          ? " ? (\(predicate(one("@", "@", "$"), depth - 1)))"
+          : one(".a", ".a", ".b", ".b", ".key", "[*]", "[0]", ".*", ".**", ".type()", ".size()", ".keyvalue()")
+      }
+      return start + steps.joined()
+    }
+    func predicate(_ start: String, _ depth: Int) -> String {
+      switch random.below(depth == 0 ? 4 : 7) {
+      case 0: "\(scalar()) == \(path(start, depth))"
+      case 1, 2: "\(path(start, depth)) \(one("==", "==", "==", "!=", ">")) \(scalar())"
+      case 3: "exists (\(path(start, depth)))"
+      case 4: "!(\(predicate(start, depth - 1)))"
+      default: "(\(predicate(start, depth - 1)) \(one("&&", "||")) \(predicate(start, depth - 1)))"
+      }
+    }
+    let session = try TestSQL().session()
+    let rows = (0..<120).map { "(\($0), '\(document(3))')" }.joined(separator: ", ")
+    _ = session.lines(
+      """
+      CREATE TABLE page (id int PRIMARY KEY, extra jsonb); CREATE INDEX page_extra ON page USING gin (extra \(parts));
+      INSERT INTO page VALUES \(rows); CREATE TABLE bare AS SELECT * FROM page
+      """)
+    var helped = 0
+    for _ in 0..<400 {
+      let mode = one("lax", "lax", "strict")
+      let condition =
+        random.below(2) == 0 ? "extra @? '\(mode) \(path("$", 2))'" : "extra @@ '\(mode) \(predicate("$", 2))'"
+      let found = ["page", "bare"].map { session.lines("SELECT id FROM \($0) WHERE \(condition) ORDER BY id") }
+      #expect(found[0] == found[1] && found[0].first == "id", "seed \(seed): \(condition)")
+      let plan = session.lines("EXPLAIN SELECT id FROM page WHERE \(condition)")
+      if found[0].count > 1, plan.contains(where: { $0.contains("page_extra") }) { helped += 1 }
+    }
+    #expect(helped > 10, "seed \(seed)")
+  }
+
   /// Two transactions that each write what the other looked for cannot both commit; those of other words can.
   @Test(arguments: [true, false])
   func conflictsAreByWord(_ isCrossed: Bool) throws {
