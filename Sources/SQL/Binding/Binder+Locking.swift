@@ -29,7 +29,8 @@ extension Binder {
       _ = addRechecks(marked, Set(node.targets.map(\.base)), to: &node.rechecks)
       return .lock(node)
     }
-    func mark(_ plan: LogicalPlan, nullable: Bool) throws(SQLError) -> LogicalPlan {
+    /// - Parameter known: what holds of the rows that are kept: an outer join whose nulls it drops has none.
+    func mark(_ plan: LogicalPlan, nullable: Bool, _ known: [TypedExpression] = []) throws(SQLError) -> LogicalPlan {
       switch plan {
       case .scan(let scan):
         guard let clause = clause(plan.ownSlots) else { return plan }
@@ -39,14 +40,17 @@ extension Binder {
             position: place(clause.position))
         }
         return .scan(try locked(scan, by: clause, &targets))
-      case .filter(let input, let condition): return .filter(try mark(input, nullable: nullable), condition)
-      case .project(let input, let items): return .project(try mark(input, nullable: nullable), items)
+      case .filter(let input, let condition):
+        return .filter(try mark(input, nullable: nullable, known + [condition]), condition)
+      case .project(let input, let items): return .project(try mark(input, nullable: nullable, known), items)
       case .sort(let input, let keys): return .sort(try mark(input, nullable: nullable), keys)
       case .barrier(let input): return .barrier(try mark(input, nullable: nullable))
-      case .join(let kind, let left, let right, let condition):
+      case .join(let given, let left, let right, let condition):
+        let kind = given.narrowed(by: known, left, right)
+        let below = known + (kind == .inner ? condition.map { [$0] } ?? [] : [])
         return .join(
-          kind, try mark(left, nullable: nullable || kind == .right || kind == .full),
-          try mark(right, nullable: nullable || kind == .left || kind == .full), condition: condition)
+          kind, try mark(left, nullable: nullable || kind == .right || kind == .full, below),
+          try mark(right, nullable: nullable || kind == .left || kind == .full, below), condition: condition)
       case .limit(let input, let count, let offset, let ties):
         // Rows that are skipped, or match no more, do not count.
         return .limit(try locking(input, nullable: nullable), count: count, offset: offset, withTies: ties)

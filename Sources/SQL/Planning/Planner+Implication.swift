@@ -22,7 +22,7 @@ extension Planner {
 
   private func implies(_ condition: TypedExpression, _ part: TypedExpression) -> Bool {
     if case .isNull(let subject, true) = part.node {
-      if let slot = subject.columnSlot { return rejectsNulls(condition, [slot]) }
+      if let slot = subject.columnSlot { return condition.rejectsNulls([slot]) }
       guard let (_, left, right) = condition.comparison else { return false }
       return left.isSame(as: subject) || right.isSame(as: subject)
     }

@@ -104,7 +104,7 @@ extension Planner {
     case .join(let kind, let left, let right, let condition) where kind != .full:
       let parts = condition.map { self.parts(of: $0) } ?? []
       let rightSlots = right.slots
-      if kind == .inner || kind == .left && conditions.contains(where: { rejectsNulls($0, rightSlots) }) {
+      if kind == .inner || kind == .left && conditions.contains(where: { $0.rejectsNulls(rightSlots) }) {
         conditions += parts
         flattenSide(left, &leaves, &conditions, isDeep)
         flattenSide(right, &leaves, &conditions, isDeep)
@@ -125,11 +125,7 @@ extension Planner {
   /// be reordered.
   private func narrowed(_ node: LogicalPlan, _ conditions: [TypedExpression]) -> LogicalPlan {
     guard case .join(.full, let left, let right, let condition) = node else { return node }
-    let (leftSlots, rightSlots) = (left.slots, right.slots)
-    let keepsLeft = !conditions.contains { rejectsNulls($0, rightSlots) }
-    let keepsRight = !conditions.contains { rejectsNulls($0, leftSlots) }
-    let kind: JoinKind = keepsLeft ? (keepsRight ? .full : .left) : (keepsRight ? .right : .inner)
-    return .join(kind, left, right, condition: condition)
+    return .join(JoinKind.full.narrowed(by: conditions, left, right), left, right, condition: condition)
   }
 
   /// A side with more relations than an order can be found for is planned by itself.
@@ -144,33 +140,13 @@ extension Planner {
     }
   }
 
-  /// Whether the predicate is not true when all of `slots` are null.
-  func rejectsNulls(_ predicate: TypedExpression, _ slots: Set<FrameSlot>) -> Bool {
-    func isNullThen(_ expression: TypedExpression) -> Bool {
-      switch expression.node {
-      case .column(let slot): return slots.contains(slot)
-      case .call(let function, let arguments): return function.isStrict && arguments.contains(where: isNullThen)
-      case .cast(let inner, _), .collate(let inner, _): return isNullThen(inner)
-      default: return false
-      }
-    }
-    switch predicate.node {
-    case .and(let parts): return parts.contains { rejectsNulls($0, slots) }
-    case .or(let parts): return parts.allSatisfy { rejectsNulls($0, slots) }
-    case .isNull(let inner, true): return isNullThen(inner)
-    // `= ALL` of an array without elements is true of everything.
-    case .inList(let subject, _, _, _), .quantified(let subject, _, _, false): return isNullThen(subject)
-    default: return isNullThen(predicate)
-    }
-  }
-
   /// `a LEFT JOIN b ON a.x = b.y WHERE b.y IS NULL` asks for the rows of a that have no partner.
   private func dropMissing(_ leaf: inout JoinLeaf, _ conditions: inout [TypedExpression], _ needed: Set<FrameSlot>) {
     guard needed.isDisjoint(with: leaf.slots) else { return }
     let rest = conditions.filter { condition in
       guard case .isNull(let subject, false) = condition.node, let slot = subject.columnSlot, leaf.slots.contains(slot)
       else { return true }
-      return !leaf.on.contains { rejectsNulls($0, [slot]) } && !(leaf.plan.scannedTable != nil && isNeverNull(slot))
+      return !leaf.on.contains { $0.rejectsNulls([slot]) } && !(leaf.plan.scannedTable != nil && isNeverNull(slot))
     }
     guard rest.count < conditions.count, rest.allSatisfy({ slots($0).isDisjoint(with: leaf.slots) }) else { return }
     conditions = rest

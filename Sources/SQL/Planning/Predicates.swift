@@ -108,3 +108,36 @@ extension Intrinsic.Comparison {
     }
   }
 }
+
+extension TypedExpression {
+  /// Whether the predicate is not true when all of `slots` are null.
+  func rejectsNulls(_ slots: Set<FrameSlot>) -> Bool {
+    func isNullThen(_ expression: TypedExpression) -> Bool {
+      switch expression.node {
+      case .column(let slot): return slots.contains(slot)
+      case .call(let function, let arguments): return function.isStrict && arguments.contains(where: isNullThen)
+      case .cast(let inner, _), .collate(let inner, _): return isNullThen(inner)
+      default: return false
+      }
+    }
+    switch node {
+    case .and(let parts): return parts.contains { $0.rejectsNulls(slots) }
+    case .or(let parts): return parts.allSatisfy { $0.rejectsNulls(slots) }
+    case .isNull(let inner, true): return isNullThen(inner)
+    // `= ALL` of an array without elements is true of everything.
+    case .inList(let subject, _, _, _), .quantified(let subject, _, _, false): return isNullThen(subject)
+    default: return isNullThen(self)
+    }
+  }
+}
+
+extension JoinKind {
+  /// The kind of an outer join of whose rows `conditions` drop those that one side, or each, has alone.
+  func narrowed(by conditions: [TypedExpression], _ left: LogicalPlan, _ right: LogicalPlan) -> JoinKind {
+    guard self == .left || self == .right || self == .full else { return self }
+    let (leftSlots, rightSlots) = (left.slots, right.slots)
+    let keepsLeft = self != .right && !conditions.contains { $0.rejectsNulls(rightSlots) }
+    let keepsRight = self != .left && !conditions.contains { $0.rejectsNulls(leftSlots) }
+    return keepsLeft ? (keepsRight ? .full : .left) : (keepsRight ? .right : .inner)
+  }
+}
