@@ -44,6 +44,7 @@ final class KeyBounds {
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var start = ByteBuffer(capacity: 32)
   @exclusivity(unchecked) private var end = ByteBuffer(capacity: 32)
+  @exclusivity(unchecked) private var part = ByteBuffer(capacity: 0)
 
   init(_ path: AccessPath, storage: ObjectID) throws(SQLError) {
     prefix = KeySpace.prefix(storage)
@@ -102,6 +103,13 @@ final class KeyBounds {
       guard unsafe try pointKey(frame, &context, &key), try findEnds(frame, &context) else { return [] }
       return unsafe range(key.bytes).map { [$0] } ?? []
     }
+    let prefixes = try prefixes(frame, &context)
+    guard !prefixes.isEmpty, try findEnds(frame, &context) else { return [] }
+    return prefixes.compactMap { prefix in Bytes.with(prefix) { range($0) } }
+  }
+
+  /// What the keys begin with that the equalities name, in order.
+  func prefixes(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> [[UInt8]] {
     var prefixes: [[UInt8]] = [prefix]
     for (index, bound) in equal.enumerated() {
       let encodings = try self.encodings(bound, columns[index], frame, &context)
@@ -112,8 +120,7 @@ final class KeyBounds {
         prefixes = prefixes.flatMap { prefix in encodings.map { prefix + $0 } }
       }
     }
-    guard try findEnds(frame, &context) else { return [] }
-    return prefixes.compactMap { prefix in Bytes.with(prefix) { range($0) } }
+    return prefixes
   }
 
   /// What the intervals end with, behind the values of the equal columns; false if nothing is between the ends.
@@ -153,7 +160,7 @@ final class KeyBounds {
     for (expression, column) in zip(bound.further, columns[(equal.count + 1)...]) {
       let next = try expression.value(frame, &context)
       guard !next.isNull, KeyBounds.fit(next, column) == .fits else { break }
-      further += KeyBounds.encode(next, column)
+      further += encode(next, column)
     }
     if isLower != column.descending {
       unsafe start.removeAll()
@@ -175,10 +182,10 @@ final class KeyBounds {
     return range.isEmpty ? nil : range
   }
 
-  private static func encode(_ value: Value, _ column: KeyColumn) -> [UInt8] {
-    var buffer = ByteBuffer(capacity: 32)
-    KeyCodec.append(value, column, to: &buffer)
-    return buffer.array
+  private func encode(_ value: Value, _ column: KeyColumn) -> [UInt8] {
+    unsafe part.removeAll()
+    unsafe KeyCodec.append(value, column, to: &part)
+    return unsafe part.array
   }
 
   /// The different encodings of an equality's values, in order.
@@ -187,11 +194,11 @@ final class KeyBounds {
   ) throws(SQLError) -> [[UInt8]] {
     var found: [[UInt8]] = []
     func add(_ value: Value) {
-      if !value.isNull, KeyBounds.fit(value, column) == .fits { found.append(KeyBounds.encode(value, column)) }
+      if !value.isNull, KeyBounds.fit(value, column) == .fits { found.append(encode(value, column)) }
     }
     switch bound {
     case .one(let expression): add(try expression.value(frame, &context))
-    case .null: found.append(KeyBounds.encode(.null, column))
+    case .null: found.append(encode(.null, column))
     case .list(let list): for item in list { add(try item.value(frame, &context)) }
     case .array(let expression, _):
       let array = try expression.value(frame, &context)
@@ -200,7 +207,7 @@ final class KeyBounds {
       for index in 0..<view.count { add(try view.value(index)) }
     }
     guard found.count > 1 else { return found }
-    found.sort { a, b in a.lexicographicallyPrecedes(b) }
+    found.sort { a, b in Bytes.with(a) { a in Bytes.with(b) { a.compare($0) < 0 } } }
     var unique: [[UInt8]] = []
     for encoding in found where unique.last != encoding { unique.append(encoding) }
     return unique

@@ -89,6 +89,18 @@ class TableSource: EvaluatingSource {
     for place in otherPlaces { frame[base &+ place] = frame[base &+ place].copied(into: arena) }
   }
 
+  /// Reads the row of a key; false if there is none, or the filter does not let it pass.
+  @inline(__always)
+  final func fetch(_ key: Bytes) throws(SQLError) -> Bool {
+    guard let row = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.buffer) })
+    else {
+      return false
+    }
+    guard try accept(unsafe Bytes(row)) else { return false }
+    own()
+    if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }
+    return true
+  }
 }
 
 /// The cursor of a scan. Inner sides of joins read range after range: one cursor goes from one to the next.
@@ -152,17 +164,31 @@ final class PointSource: TableSource {
     unsafe try IndexEntry.rowKey(Bytes(entry), key: key.bytes, table: plan.scan.table.storage, into: &rowKey)
     return try fetch(unsafe rowKey.bytes)
   }
+}
 
-  private func fetch(_ key: Bytes) throws(SQLError) -> Bool {
-    guard let row = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.buffer) })
-    else {
-      return false
-    }
-    guard try accept(unsafe Bytes(row)) else { return false }
-    own()
-    if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }
-    return true
+/// The rows of some primary keys, in their order.
+final class KeyListSource: TableSource {
+  private var keys: [[UInt8]] = []
+  private var position = 0
+
+  override func open() throws(SQLError) {
+    try begin()
+    keys = unsafe try bounds.prefixes(frame, &context)
+    if plan.path.reverse { keys.reverse() }
+    position = 0
   }
+
+  override func next() throws(SQLError) -> Bool {
+    while position < keys.count {
+      position += 1
+      arena.reset()
+      try tick()
+      if try Bytes.with(keys[position - 1], fetch) { return true }
+    }
+    return false
+  }
+
+  override func close() { keys = [] }
 }
 
 /// The rows of a table in key order, within bounds; from the cursor by batches.

@@ -273,8 +273,9 @@ final class RecursiveSource: EvaluatingSource {
       source.close()
       guard round.count > 0 else { return false }
       try tick()
-      unsafe state.working[node.id] = round
-      round = RecursiveSource.makeRound(node, state)
+      // A deep recursion has a row or two in each round: two stores take turns.
+      round = unsafe state.working.updateValue(round, forKey: node.id) ?? RecursiveSource.makeRound(node, state)
+      round.removeAll()
       isStepping = true
       rounds += 1
       for common in state.commons where common.recursions.contains(node.id) { common.forget() }

@@ -24,6 +24,7 @@ struct SourceBuilder {
       if let identities = plan.path.identities {
         return unsafe try IdentitySource(state, plan, identities, transaction: state.transaction)
       }
+      if plan.path.isKeyList { return unsafe try KeyListSource(state, plan, transaction: state.transaction) }
       if plan.path.isPoint { return unsafe try PointSource(state, plan, transaction: state.transaction) }
       if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
       if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }

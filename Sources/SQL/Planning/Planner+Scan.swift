@@ -143,6 +143,7 @@ extension Planner {
     let (used, combinations) = addBounds(indexKeys, scan, conditions, keys, to: &path)
     if path.equal.count == indexKeys.count, let definition, definition.refusesDuplicates {
       path.isPoint = path.equal.allSatisfy(\.isSingle)
+      path.isKeyList = index == nil && !path.isPoint
     }
     var rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
     rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
@@ -164,7 +165,8 @@ extension Planner {
     func cost(_ total: Double, _ fraction: Double) -> Double {
       var matched = total * fraction
       if path.isPoint { matched = 1 }
-      var cost = hasBounds ? (path.isPoint ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
+      var cost =
+        hasBounds ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
       cost += matched * (index == nil ? 1 : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
       cost += matched * Cost.test * Double(rest.count)
       return cost
