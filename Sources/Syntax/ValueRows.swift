@@ -44,7 +44,7 @@ extension Syntax {
     }
 
     /// The rows with what `change` makes of those that are trees: the others hold nothing but constants.
-    func mappingTrees(_ change: ([Expression]) -> [Expression]) -> ValueRows {
+    package func mappingTrees(_ change: ([Expression]) -> [Expression]) -> ValueRows {
       var copy = self
       copy.parts = parts.map { part in
         if case .trees(let rows) = part { .trees(rows.map(change)) } else { part }

@@ -26,15 +26,12 @@ struct RepeatedStatements {
 
   /// A plan takes some kilobytes, and there are many sessions.
   private static let mostKept = 8
-  private static let mostSeen = 32
-  private static let longestText = 4096
+  static let longestText = 4096
   /// What dates and times are read from that is another one tomorrow.
   private static let passingWords = ["now", "today", "tomorrow", "yesterday"]
 
   private var kept: [Kept] = []
-  /// Hashes of texts that came once.
-  private var seen: [Int] = []
-  private var nextSeen = 0
+  private var seen = SeenHashes()
   private var uses: UInt64 = 0
 
   /// The statement of this text, if it was kept under these settings.
@@ -54,15 +51,11 @@ struct RepeatedStatements {
 
   /// Keeps a statement that has run, if its text comes for the second time.
   mutating func note(_ key: Key, _ statement: PreparedStatement) {
-    guard key.text.utf8.count <= Self.longestText, statement.runner != nil, !ProcessMemory.isOver else { return }
+    guard key.text.utf8.count <= Self.longestText, statement.runner != nil || statement.shared != nil,
+      !ProcessMemory.isOver
+    else { return }
     let hash = key.hashValue
-    guard seen.contains(hash) else {
-      if seen.count < Self.mostSeen { return seen.append(hash) }
-      seen[nextSeen] = hash
-      nextSeen = (nextSeen + 1) % Self.mostSeen
-      return
-    }
-    guard !Self.mayPass(key.text), !kept.contains(where: { $0.hash == hash }) else { return }
+    guard seen.repeats(hash), !Self.mayPass(key.text), !kept.contains(where: { $0.hash == hash }) else { return }
     if kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
       kept.remove(at: oldest)
     }
@@ -71,7 +64,7 @@ struct RepeatedStatements {
   }
 
   /// Whether a constant may be read anew each time.
-  private static func mayPass(_ text: String) -> Bool {
+  static func mayPass(_ text: String) -> Bool {
     // Where a constant ends is not looked for in the rarer forms.
     if text.utf8.contains(UInt8(ascii: "\\")) || text.contains("$$") { return true }
     for (index, part) in text.split(separator: "'", omittingEmptySubsequences: false).enumerated() where index % 2 == 1
@@ -79,6 +72,21 @@ struct RepeatedStatements {
       let constant = part.lowercased()
       if passingWords.contains(where: { constant.contains($0) }) { return true }
     }
+    return false
+  }
+}
+
+/// Hashes of what came lately.
+struct SeenHashes {
+  private static let most = 32
+  private var hashes: [Int] = []
+  private var next = 0
+
+  /// Whether it is among them; otherwise it is from now on.
+  mutating func repeats(_ hash: Int) -> Bool {
+    if hashes.contains(hash) { return true }
+    if hashes.count < Self.most { hashes.append(hash) } else { hashes[next] = hash }
+    next = (next + 1) % Self.most
     return false
   }
 }

@@ -37,6 +37,9 @@ extension SQLSession {
         statements.count > 1 ? String(decoding: bytes[parsed.range], as: UTF8.self) : text
       let prepared = PreparedStatement(text: own, statement: parsed.statement, position: 0, parameterTypes: [])
       prepared.isSimple = true
+      if own.utf8.count <= RepeatedStatements.longestText, parsed.parameterCount == 0 {
+        prepared.pattern = StatementPattern(parsed.statement)
+      }
       if index > 0 {
         startClock(follows: true)
         sink.statementBegins()
@@ -87,7 +90,11 @@ extension SQLSession {
     } catch {
       // What was cut off in the middle keeps its memory and its files as long as its plan is kept.
       if stop.isRaised { prepared.runner = nil }
-      let told = settled(error)
+      var told = settled(error)
+      if let shared = prepared.shared {
+        if stop.isRaised { shared.statement.runner = nil }
+        told.position = told.position.flatMap { prepared.pattern?.position($0, in: shared.key.statement) }
+      }
       statementFailed()
       throw told
     }
@@ -174,10 +181,14 @@ extension SQLSession {
     case .query, .insert, .update, .delete, .merge:
       hasRun = true
       return try repeating(&hasShown) { (hasShown) throws(SQLError) in
-        let runner = try self.runner(prepared, for: .given(parameters), measurement)
+        prepared.shared = nil
+        let shared = prepared.pattern == nil || measurement != nil ? nil : try self.sharedRunner(prepared)
+        let runner =
+          if let shared { shared.runner } else { try self.runner(prepared, for: .given(parameters), measurement) }
+        defer { if let plan = prepared.shared { self.judge(plan) } }
         // The first rows wait here as long as the statement might have to be run again.
         let reserve = runner.mayMeetConflicts && self.isRepeatable ? RowReserve(runner.columns) : nil
-        let tag = unsafe try runner.run(self, parameters) { (row) throws(SQLError) in
+        let tag = unsafe try runner.run(self, shared?.values ?? parameters) { (row) throws(SQLError) in
           if !hasShown {
             if let reserve, unsafe reserve.keeps(row) { return }
             hasShown = true

@@ -172,7 +172,7 @@ extension SQLSession {
       stopListening()
       stopFollowing()
       prepared = [:]
-      repeated = RepeatedStatements()
+      (repeated, sharedPlans) = (RepeatedStatements(), SharedPlans())
       cursors = [:]
       currentValues = [:]
       lastSequence = nil
@@ -180,7 +180,7 @@ extension SQLSession {
       return "DISCARD ALL"
     case .plans:
       for statement in prepared.values { statement.runner = nil }
-      repeated = RepeatedStatements()
+      (repeated, sharedPlans) = (RepeatedStatements(), SharedPlans())
       return "DISCARD PLANS"
     case .sequences:
       currentValues = [:]

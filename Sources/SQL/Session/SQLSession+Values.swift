@@ -99,7 +99,7 @@ extension SQLSession {
 
 extension PlannedStatement {
   /// The trees that it runs.
-  fileprivate var roots: [PlanNode] {
+  var roots: [PlanNode] {
     var roots = subqueries.filter { !$0.isJoined }.map(\.plan)
     switch body {
     case .query(let node): roots.append(node)

@@ -79,6 +79,7 @@ package final class SQLSession {
 
   var prepared: [String: PreparedStatement] = [:]
   @safe @exclusivity(unchecked) var repeated = RepeatedStatements()
+  @safe @exclusivity(unchecked) var sharedPlans = SharedPlans()
   /// Commits, and what else no rollback takes back: see `lastingChanges`.
   var unrevertedChanges: UInt64 = 0
   @safe @exclusivity(unchecked) var portals = Portals()

@@ -231,6 +231,9 @@ package final class PreparedStatement {
   var isFromSQL = false
   /// Sent as a simple query: no values come with it.
   var isSimple = false
+  /// Of a simple query: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
+  var pattern: StatementPattern?
+  var shared: SharedPlans.Plan?
   /// The variables and the transition tables of the function whose statement it is.
   var variables: VariableNames?
   var transitions: [String: SetFunction] = [:]

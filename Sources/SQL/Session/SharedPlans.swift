@@ -1,0 +1,152 @@
+internal import Platform
+internal import Syntax
+internal import Values
+
+// Plans for simple queries that differ in their constants alone (StatementPattern.swift): what psql, psycopg2 and pgbench send.
+// Planning a statement that finds one row takes several times as long as running it.
+//
+// 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the very
+//    settings that it was made under.
+// 2. Its plan is used where no value could have a much better one: it finds rows by whole keys, or reads one table between
+//    bounds. Of the second kind it is set aside for a while when it has been slow.
+// 3. Whatever is wrong with a statement or a constant is said of the statement as it was sent, which is then planned itself.
+
+/// The plans of a session's patterns.
+struct SharedPlans {
+  final class Plan {
+    let key: StatementPattern.Key
+    let hash: Int
+    let statement: PreparedStatement
+    var lastUse: UInt64 = 0
+    /// How many statements are planned themselves before it is tried again.
+    var pause = 0
+    /// Whether some value may find very many rows by it.
+    var isGuess = false
+
+    init(_ pattern: StatementPattern, text: String) {
+      (key, hash) = (pattern.key, pattern.hash)
+      statement = PreparedStatement(text: text, statement: key.statement, position: 0, parameterTypes: key.types)
+    }
+
+    func setAside() {
+      pause = 1000
+      statement.runner = nil
+    }
+  }
+
+  private static let mostKept = 16
+  /// From so many microseconds on, planning is next to nothing beside running.
+  static let patience: Int64 = 20_000
+
+  private var kept: [Plan] = []
+  private var seen = SeenHashes()
+  private var uses: UInt64 = 0
+  fileprivate var runs = 0
+
+  /// The pattern's, unless it comes for the first time or is set aside.
+  mutating func plan(for pattern: StatementPattern, text: String) -> Plan? {
+    uses += 1
+    if let known = kept.first(where: { $0.hash == pattern.hash && $0.key == pattern.key }) {
+      known.lastUse = uses
+      guard known.pause > 0 else { return known }
+      known.pause -= 1
+      return nil
+    }
+    guard seen.repeats(pattern.hash), !ProcessMemory.isOver, !RepeatedStatements.mayPass(text) else { return nil }
+    if kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
+      kept.remove(at: oldest)
+    }
+    let plan = Plan(pattern, text: text)
+    plan.lastUse = uses
+    kept.append(plan)
+    return plan
+  }
+}
+
+extension SQLSession {
+  /// How many statements have run by the plan of their pattern.
+  package var sharedPlanRuns: Int { sharedPlans.runs }
+
+  /// The runner of the statement's pattern, and its constants as parameters; nil if it is to be planned itself.
+  func sharedRunner(_ prepared: PreparedStatement) throws(SQLError) -> (runner: StatementRunner, values: [Datum])? {
+    guard let pattern = prepared.pattern, prepared.runner == nil, localCatalog == nil,
+      let plan = sharedPlans.plan(for: pattern, text: prepared.text)
+    else { return nil }
+    if plan.statement.plannedSettings != settings.generation { plan.statement.runner = nil }
+    let known = plan.statement.runner
+    let runner: StatementRunner
+    do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
+      // Waiting for a table is the same for both.
+      guard ["42", "22", "0A"].contains(error.state.rawValue.prefix(2)) else { throw error }
+      plan.setAside()
+      return nil
+    }
+    if runner !== known {
+      guard runner.replanning == nil, let isGuess = runner.plan.readsBetweenBounds,
+        runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo)
+      else {
+        plan.setAside()
+        return nil
+      }
+      plan.isGuess = isGuess
+    }
+    guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
+    prepared.shared = plan
+    sharedPlans.runs += 1
+    prepared.plannedSettings = settings.generation
+    return (runner, values)
+  }
+
+  private func values(_ constants: [StatementPattern.Constant], as types: [SQLType]) -> [Datum]? {
+    var arena: Arena?
+    return try? zip(constants, types).map { (constant, type) throws(SQLError) in
+      switch constant {
+      case .integer(let value): return .int(value)
+      case .text(let text):
+        let room = arena ?? Arena(initialBytes: 256)
+        arena = room
+        return try Bytes.with(text) { (bytes) throws(SQLError) in try parameter(bytes, type, isBinary: false, room) }
+      }
+    }
+  }
+
+  /// After the statement has run by its pattern's plan.
+  func judge(_ plan: SharedPlans.Plan) {
+    if plan.isGuess, SlowStatements.roughClock() &- statementStart > SharedPlans.patience {
+      plan.setAside()
+    }
+  }
+}
+
+extension PlannedStatement {
+  /// False where all rows are found by whole keys, true where one table is read between bounds; nil for any other plan.
+  fileprivate var readsBetweenBounds: Bool? {
+    var paths: [AccessPath] = []
+    var isPlain = true
+    for root in roots {
+      root.visit { node in
+        switch node.kind {
+        case .scan(let scan): paths.append(scan.path)
+        case .members, .system, .function: isPlain = false
+        default: break
+        }
+      }
+    }
+    guard isPlain else { return nil }
+    if paths.allSatisfy({ $0.isPoint || $0.isKeyList }) { return false }
+    return paths.count == 1 && paths[0].hasBounds ? true : nil
+  }
+}
+
+extension TypeID {
+  /// Whether a text is the same value as a parameter as it is as a constant: not where a column's fields say how it is read, as
+  /// with intervals, or the catalog does.
+  fileprivate var readsAsConstantsDo: Bool {
+    switch self {
+    case .bool, .int2, .int4, .int8, .float4, .float8, .numeric, .text, .varchar, .bpchar, .bytea, .uuid, .date, .time,
+      .timestamp, .timestamptz, .json, .jsonb:
+      true
+    default: false
+    }
+  }
+}

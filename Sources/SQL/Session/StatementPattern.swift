@@ -1,0 +1,136 @@
+internal import Syntax
+internal import Values
+
+// A statement without the constants that differ from one time to the next.
+//
+//   UPDATE t SET n = n + 5 WHERE id = 7 LIMIT 1    ─▶    UPDATE t SET n = n + $1 WHERE id = $2 LIMIT 1,  int4 5, int4 7
+//
+// Only constants are taken out that mean the same as parameters: those that are stored, added to a column, or compared with
+// one by a part of WHERE. A number has the type that its digits give it; a string gets its type as a parameter does.
+
+/// The pattern of a statement, and its own constants.
+struct StatementPattern {
+  /// What statements have in common that can share a plan.
+  struct Key: Hashable {
+    var statement: Syntax.Statement
+    var types: [SQLType]
+  }
+  enum Constant {
+    case integer(Int64)
+    /// To be read as its parameter's type.
+    case text(String)
+  }
+  private static let mostRows = 16
+
+  let key: Key
+  let hash: Int
+  let constants: [Constant]
+
+  /// Nil if it has no such constants.
+  init?(_ statement: Syntax.Statement) {
+    var taken = Taken()
+    let pattern: Syntax.Statement
+    switch statement {
+    case .query(var query):
+      guard case .select(var select) = query.body else { return nil }
+      select.condition = select.condition.map { taken.condition($0) }
+      query.body = .select(select)
+      pattern = .query(query)
+    case .insert(var insert):
+      guard case .query(var query) = insert.source, case .values(let rows) = query.body, rows.count <= Self.mostRows
+      else { return nil }
+      query.body = .values(rows.mappingTrees { $0.map { taken.constant($0) } })
+      insert.source = .query(query)
+      pattern = .insert(insert)
+    case .update(var update):
+      update.assignments = update.assignments.map { assignment in
+        guard case .single(let column, let value) = assignment, column.path.isEmpty else { return assignment }
+        return .single(column, taken.assigned(value))
+      }
+      update.condition = update.condition.map { taken.condition($0) }
+      pattern = .update(update)
+    case .delete(var delete):
+      delete.condition = delete.condition.map { taken.condition($0) }
+      pattern = .delete(delete)
+    default: return nil
+    }
+    guard !taken.constants.isEmpty else { return nil }
+    key = Key(statement: pattern, types: taken.types)
+    hash = key.hashValue
+    constants = taken.constants
+  }
+
+  /// The constants that were taken out so far.
+  private struct Taken {
+    var constants: [Constant] = []
+    var types: [SQLType] = []
+
+    mutating func constant(_ expression: Syntax.Expression) -> Syntax.Expression {
+      switch expression.kind {
+      case .number(let digits):
+        let value = Int64(digits)
+        constants.append(value.map(Constant.integer) ?? .text(digits))
+        types.append(value.map { Int32(exactly: $0) == nil ? .int8 : .int4 } ?? .numeric)
+      case .string(let text):
+        constants.append(.text(text))
+        types.append(.unknown)
+      case .cast(let operand, let type, let form):
+        guard case .string = operand.kind else { return expression }
+        return Syntax.Expression(.cast(constant(operand), type, form), expression.position)
+      default: return expression
+      }
+      return Syntax.Expression(.parameter(constants.count), expression.position)
+    }
+
+    mutating func assigned(_ value: Syntax.Expression) -> Syntax.Expression {
+      guard case .binary(let sign, let column, let other) = value.kind, case .column = column.kind,
+        sign.symbol == "+" || sign.symbol == "-"
+      else { return constant(value) }
+      return Syntax.Expression(.binary(sign, column, constant(other)), value.position)
+    }
+
+    mutating func condition(_ condition: Syntax.Expression) -> Syntax.Expression {
+      var changed = condition
+      switch condition.kind {
+      case .and(let parts): changed.kind = .and(parts.map { self.condition($0) })
+      case .binary(let sign, let column, let other) where Intrinsic.Comparison(symbol: sign.symbol) != nil:
+        if case .column = column.kind { changed.kind = .binary(sign, column, constant(other)) }
+      case .inList(let column, let list, false):
+        if case .column = column.kind { changed.kind = .inList(column, list.map { constant($0) }, negated: false) }
+      case .between(var between):
+        guard case .column = between.operand.kind, !between.symmetric else { break }
+        (between.low, between.high) = (constant(between.low), constant(between.high))
+        changed.kind = .between(between)
+      default: break
+      }
+      return changed
+    }
+  }
+
+  /// The place in this statement that a place is in another one of the pattern; nil if that is not known.
+  func position(_ position: Int, in other: Syntax.Statement) -> Int? {
+    zip(Self.positions(other), Self.positions(key.statement)).first { $0.0 == position }?.1
+  }
+
+  private static func positions(_ statement: Syntax.Statement) -> [Int] {
+    var found: [Int] = []
+    let note = QueryChange(expression: { expression in
+      found.append(expression.position)
+      return expression
+    })
+    var expressions: [Syntax.Expression?] = []
+    switch statement {
+    case .query(let query): _ = query.changed(by: note)
+    case .insert(let insert):
+      if case .query(let query) = insert.source { _ = query.changed(by: note) }
+      expressions = insert.returning.map(\.expression)
+    case .update(let update):
+      for case .single(_, let value) in update.assignments { expressions.append(value) }
+      expressions += [update.condition] + update.returning.map(\.expression)
+    case .delete(let delete): expressions = [delete.condition] + delete.returning.map(\.expression)
+    default: break
+    }
+    for expression in expressions { _ = expression?.changed(by: note) }
+    return found
+  }
+}

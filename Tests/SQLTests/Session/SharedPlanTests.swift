@@ -1,0 +1,94 @@
+import Platform
+import SQL
+import Syntax
+import Testing
+
+/// Statements that differ in their constants share a plan, and answer as if each had its own.
+@Suite struct SharedPlanTests {
+  private static let columns = [
+    "int2", "int4", "int8", "float4", "numeric(5, 2)", "text", "varchar(3)", "char(3)", "bool", "date", "timestamp(0)",
+    "timestamptz", "uuid", "jsonb", "bytea", "interval day", "positive", "mood", "int[]",
+  ]
+  private static let constants = [
+    ["0", "1", "-1", "7", "40000", "2147483647", "-2147483648"], ["2147483648", "-9223372036854775808"],
+    ["1.005", "-0.0", "1e3", "99999999999999999999"],
+    [
+      "'1'", "' 2 '", "'-3'", "''", "'ab  '", "'abcd'", "'it''s'", "'é'", "'t'", "'2020-02-03'",
+      "'2020-02-03 04:05:06.7+02'",
+      "'03/02/2020'", "'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'", #"'{"a": 1}'"#, "'{1}'", "'glad'", "'NaN'",
+    ],
+    ["'2020-02-03'::date", "'x'::date", "'1999-12-31'::date"], ["'abcd'::varchar(2)", "'a'::varchar(2)"],
+  ]
+  private static let statements = [
+    "INSERT INTO t VALUES (#, ?) RETURNING *", "INSERT INTO t (id, v) VALUES (#, ?), (#, ?)",
+    "INSERT INTO t VALUES (#, ?) ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *",
+    "UPDATE t SET v = ? WHERE id = 1 RETURNING *", "UPDATE t SET v = v + ? WHERE id = 1 RETURNING *",
+    "SELECT * FROM t WHERE id = # AND v = ?", "SELECT * FROM t WHERE id IN (#, #) AND v IN (?, ?) ORDER BY 1",
+    "SELECT * FROM t WHERE v = ? ORDER BY 1 LIMIT 3", "SELECT id FROM t WHERE v BETWEEN ? AND ? ORDER BY 1",
+    "SELECT * FROM t WHERE id = ?", "SELECT  /* é */ id FROM t WHERE id = # AND 1 / (id - 2) >= 0",
+    "DELETE FROM t WHERE id = # AND id > 1 AND v <> ? RETURNING *",
+  ]
+  private static let changes = [
+    "SET timezone = 'Asia/Tokyo'", "SET datestyle = 'ISO, DMY'", "RESET ALL", "ALTER TABLE t ALTER v TYPE text",
+    "CREATE INDEX ON t (v)", "ANALYZE t",
+  ]
+
+  /// With the place of an error.
+  private func answer(_ session: SQLSession, _ text: String) -> [String] {
+    let lines = session.lines(text)
+    guard lines.last?.hasPrefix("ERROR") == true else { return lines }
+    do throws(SQLError) { try session.execute(text, KeptResult(session)) } catch {
+      return lines + ["\(error.position ?? 0)"]
+    }
+    return lines
+  }
+
+  @Test(arguments: columns.indices)
+  func answersAreThoseOfPlansOfTheirOwn(_ column: Int) throws {
+    var random = SeededRandomness(seed: UInt64(column))
+    func one<T>(_ choices: [T]) -> T { choices[random.below(choices.count)] }
+    let (test, oracle) = (try TestSQL(), try TestSQL())
+    let (sharing, forgetting) = (test.session(), oracle.session())
+    let setup = """
+      CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('glad', '1');
+      CREATE TABLE t (id int PRIMARY KEY, v \(Self.columns[column])); INSERT INTO t (id) VALUES (1), (2)
+      """
+    #expect(sharing.lines(setup) == forgetting.lines(setup))
+    for _ in 0..<60 {
+      let (statement, constants) = (one(Self.statements), one(Self.constants))
+      for _ in 0..<8 {
+        var text = random.below(60) == 0 ? one(Self.changes) : statement
+        while let place = text.firstIndex(of: "#") { text.replaceSubrange(place...place, with: "\(random.below(14))") }
+        while let place = text.firstIndex(of: "?") { text.replaceSubrange(place...place, with: one(constants)) }
+        _ = forgetting.lines("DISCARD PLANS")
+        #expect(answer(sharing, text) == answer(forgetting, text), "\(Self.columns[column]): \(text)")
+      }
+    }
+    #expect(sharing.lines("TABLE t ORDER BY id") == forgetting.lines("TABLE t ORDER BY id"))
+    #expect(sharing.sharedPlanRuns > 10)
+  }
+
+  @Test func rightsAndPoliciesAreThoseOfNow() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3); CREATE ROLE reader;
+      ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON t USING (id = 3)
+      """)
+    for id in 1...3 { #expect(session.lines("SELECT id FROM t WHERE id = \(id)") == ["id", "\(id)"]) }
+    #expect(session.sharedPlanRuns == 2)
+    _ = session.lines("GRANT SELECT ON t TO reader; SET ROLE reader")
+    #expect(session.lines("SELECT id FROM t WHERE id = 1") == ["id"])
+    #expect(session.lines("SELECT id FROM t WHERE id = 3") == ["id", "3"])
+    _ = session.lines("RESET ROLE; REVOKE SELECT ON t FROM reader; SET ROLE reader")
+    #expect(session.lines("SELECT id FROM t WHERE id = 3") == ["ERROR 42501: permission denied for table t"])
+  }
+
+  /// A rare value of a partial index, say, must not get the plan of any value.
+  @Test func plansThatReadWholeTablesAreNotShared() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, state int); CREATE INDEX ON t (id) WHERE state = 1")
+    for state in 0..<5 { _ = session.lines("SELECT id FROM t WHERE state = \(state)") }
+    #expect(session.sharedPlanRuns == 0)
+  }
+}
