@@ -395,6 +395,12 @@ def served(options):
             "served", "SELECT by primary key, served", counted(clients, "client"), clients, SQL,
             lambda world, system, clients=clients: pgbench(world, system, ["-S"], clients),
             "pgbench -S -M prepared"))
+    for table, script in (("SELECT by primary key", ["-S"]), ("TPC-B", ["-b", "tpcb-like"])):
+        for clients in options.clients[:3]:
+            cases.append(Case(
+                "served", f"{table} as text with constants, served", counted(clients, "client"), clients, SQL,
+                lambda world, system, script=script, clients=clients: pgbench(world, system, script, clients, mode="simple"),
+                "pgbench -M simple, its default: nothing is prepared"))
     for clients in options.clients:
         cases.append(Case(
             "put", "Durable put of one row or key, served", counted(clients, "client"), clients, SQL + ["redis", "etcd"],

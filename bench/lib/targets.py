@@ -119,6 +119,8 @@ TARGETS = [
     *each("TPC-B at serializable", "TPC-B, serializable, served", "postgresql", {1: 1.5, 8: 2, 32: 4, 128: 4}),
     ("TPC-B, 8 clients: retries at serializable ÷ at repeatable read", AT_MOST, 1.2, retries),
     *each("select by key", SELECT, "postgresql", {1: 1.2, 8: 1.5, 32: 2, 128: 2}),
+    *each("select by key, as text", "SELECT by primary key as text with constants, served", "postgresql", {1: 1, 8: 1, 32: 1}),
+    *each("TPC-B, as text", "TPC-B as text with constants, served", "postgresql", {1: 1, 8: 1, 32: 1}),
     ("select by key, 8 clients: processor time ÷ PostgreSQL's", AT_MOST, 0.7, to_peer(SELECT, "8 clients", "cpu_us", "postgresql")),
     ("select by key, 8 clients: beside idle sessions ÷ without", AT_LEAST, 0.9, plain(IDLE, "8 clients", "kept")),
     *beside("COPY of rows with a primary key", "COPY of rows with a primary key, served", "one transaction", {"postgresql": 1}),
