@@ -14,7 +14,9 @@ extension Binder {
     case .null: return .constant(.null, .unknown, at: position)
     case .boolean(let value): return .constant(.bool(value), .bool, at: position)
     case .number(let text): return try number(text, at: position)
-    case .string(let text): return .constant(.text(text), .unknown, at: position)
+    case .string(let text):
+      if text.hasPassingWord { mayPass = true }
+      return .constant(.text(text), .unknown, at: position)
     case .bits(let text):
       return try resolver.coerce(.constant(.text(text), .unknown, at: position), to: SQLType(.bit), .implicit)
     case .parameter(let n): return try resolver.parameter(n, at: position)
@@ -416,5 +418,18 @@ extension Binder {
     }
     let otherwise = try syntax.otherwise.map { (o) throws(SQLError) in try bind(o, scope, clause) }
     return try resolver.cases(operand: operand, branches, otherwise: otherwise, at: position)
+  }
+}
+
+extension String {
+  private static let passingWords = ["now", "today", "tomorrow", "yesterday"]
+
+  /// Whether a date or time that is read from it may be another one later. What is longer than a text whose plan is kept is
+  /// not looked through.
+  fileprivate var hasPassingWord: Bool {
+    utf8.count > 4096
+      || utf8.split { !(UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0 | 0x20) }.contains { word in
+        Self.passingWords.contains { word.elementsEqual($0.utf8) { $0 | 0x20 == $1 } }
+      }
   }
 }

@@ -27,6 +27,7 @@ extension Binder {
     guard let body = try? inner.body(value, routine), body.volatility <= routine.volatility,
       !routine.isStrict || body.isNullWithAny(of: arguments.count)
     else { return nil }
+    if inner.mayPass { mayPass = true }
     return (function.inlining(body), inner.callsVolatileRoutines)
   }
 

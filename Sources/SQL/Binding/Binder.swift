@@ -59,6 +59,8 @@ package final class Binder {
   var variables: VariableNames?
   /// Whether a function of the user's is called that may change something.
   var callsVolatileRoutines = false
+  /// Whether a constant has a word like 'now', also one of a view or of a function that is inlined.
+  var mayPass = false
   /// The functions whose expressions this is within (Binder+Inlining.swift).
   var inlinedRoutines: Set<ObjectID> = []
   /// Tables that a trigger's function can read by name: what its statement changed.

@@ -34,6 +34,8 @@ protocol StatementServices: AnyObject {
   /// What may be kept in memory by one operator, in bytes.
   var workMemoryBytes: Int { get }
   func setting(_ name: String) -> String?
+  /// Counts the changes of settings.
+  var settingsGeneration: UInt64 { get }
   /// What makes a value of another type of what lies in the first slot, as an assignment does.
   func cast(_ from: SQLType, _ to: SQLType) throws(SQLError) -> CompiledExpression
   /// set_config(): returns the new value.

@@ -9,15 +9,15 @@ final class SteadyValue: @unchecked Sendable {
   private let arena = Arena(initialBytes: 64)
   private var value = Value.null
   private var generation = -1
+  /// `set_config()` may change what it is in the middle of a statement.
+  private var settings: UInt64 = 0
 
   private init(_ expression: TypedExpression) throws(SQLError) { self.expression = try CompiledExpression(expression) }
 
   /// The expression with its largest such parts kept.
   static func keeping(in expression: TypedExpression, _ state: ExecutionState) throws(SQLError) -> TypedExpression {
-    // `set_config()` may change what the others say.
-    guard expression.contains(isKept), !expression.callsVolatile, !state.plan.callsVolatileRoutines,
-      !state.plan.columns.contains(where: \.expression.callsVolatile)
-    else { return expression }
+    // A function of the user's may change what others tell of the catalog.
+    guard expression.contains(isKept), !state.plan.callsVolatileRoutines else { return expression }
     func replaced(_ part: TypedExpression) throws(SQLError) -> TypedExpression {
       guard isKept(part) else { return try part.mapChildren(replaced) }
       let steady = try SteadyValue(part)
@@ -40,7 +40,8 @@ final class SteadyValue: @unchecked Sendable {
       && !expression.contains { part in
         switch part.node {
         case .constant, .parameter, .array, .coalesce, .nullif: false
-        case .call(let function, _), .cast(_, .function(let function)): function.routine != 0
+        case .call(let function, _), .cast(_, .function(let function)):
+          function.routine != 0 || function.volatility == .volatile
         case .cast: false
         default: true
         }
@@ -49,7 +50,9 @@ final class SteadyValue: @unchecked Sendable {
 
   private func value(_ context: inout EvaluationContext) throws(SQLError) -> Value {
     let state = try ExecutionState.of(context)
-    if unsafe generation != state.generation {
+    if unsafe generation != state.generation || settings != state.services.settingsGeneration {
+      settings = state.services.settingsGeneration
+      generation = -1
       let computed = Datum(try expression.value(state.frame, &context))
       arena.reset()
       (value, generation) = (computed.value(in: arena), unsafe state.generation)

@@ -7,7 +7,7 @@ internal import Values
 //
 // From its second time on such a text keeps its plan, by the rules of a prepared statement, which makes it anew when tables,
 // their sizes or rights have changed. What a setting may have changed, or the time, is no constant of the plan: it is kept only
-// for the very settings that it was made under, and not at all where its text has words like 'now'.
+// for the very settings that it was made under, and not at all where its constants have words like 'now'.
 
 /// A session's statements that it has been sent more than once.
 struct RepeatedStatements {
@@ -16,6 +16,9 @@ struct RepeatedStatements {
     let types: [SQLType]
     let isSimple: Bool
     let escapesStrings: Bool
+
+    /// Strings are equal, too, where they compose their characters in other ways.
+    func isSame(as other: Key) -> Bool { self == other && text.utf8.elementsEqual(other.text.utf8) }
   }
   private struct Kept {
     let hash: Int
@@ -27,8 +30,6 @@ struct RepeatedStatements {
   /// A plan takes some kilobytes, and there are many sessions.
   private static let mostKept = 8
   static let longestText = 4096
-  /// What dates and times are read from that is another one tomorrow.
-  private static let passingWords = ["now", "today", "tomorrow", "yesterday"]
 
   private var kept: [Kept] = []
   private var seen = SeenHashes()
@@ -39,8 +40,8 @@ struct RepeatedStatements {
     // Megabytes of rows are not looked through.
     if kept.isEmpty || key.text.utf8.count > Self.longestText { return nil }
     let hash = key.hashValue
-    guard let index = kept.firstIndex(where: { $0.hash == hash && $0.key == key }) else { return nil }
-    guard kept[index].statement.plannedSettings == settings else {
+    guard let index = kept.firstIndex(where: { $0.hash == hash && $0.key.isSame(as: key) }) else { return nil }
+    guard kept[index].statement.plannedSettings == settings, !kept[index].statement.mayPass else {
       kept.remove(at: index)
       return nil
     }
@@ -55,24 +56,12 @@ struct RepeatedStatements {
       !ProcessMemory.isOver
     else { return }
     let hash = key.hashValue
-    guard seen.repeats(hash), !Self.mayPass(key.text), !kept.contains(where: { $0.hash == hash }) else { return }
+    guard seen.repeats(hash), !statement.mayPass, !kept.contains(where: { $0.hash == hash }) else { return }
     if kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
       kept.remove(at: oldest)
     }
     uses += 1
     kept.append(Kept(hash: hash, key: key, statement: statement, lastUse: uses))
-  }
-
-  /// Whether a constant may be read anew each time.
-  static func mayPass(_ text: String) -> Bool {
-    // Where a constant ends is not looked for in the rarer forms.
-    if text.utf8.contains(UInt8(ascii: "\\")) || text.contains("$$") { return true }
-    for (index, part) in text.split(separator: "'", omittingEmptySubsequences: false).enumerated() where index % 2 == 1
-    {
-      let constant = part.lowercased()
-      if passingWords.contains(where: { constant.contains($0) }) { return true }
-    }
-    return false
   }
 }
 

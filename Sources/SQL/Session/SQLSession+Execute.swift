@@ -38,7 +38,7 @@ extension SQLSession {
       let prepared = PreparedStatement(text: own, statement: parsed.statement, position: 0, parameterTypes: [])
       prepared.isSimple = true
       if own.utf8.count <= RepeatedStatements.longestText, parsed.parameterCount == 0 {
-        prepared.pattern = StatementPattern(parsed.statement)
+        prepared.pattern = StatementPattern(parsed.statement, text: own)
       }
       if index > 0 {
         startClock(follows: true)
@@ -291,6 +291,7 @@ extension SQLSession {
     guard let statement = prepared.statement else { preconditionFailure("nothing to plan") }
     prepared.plannedSizes = database.statistics.sizes.generation
     let planned = try SQLSession.plan(statement, binder, planner)
+    prepared.mayPass = binder.mayPass
     prepared.tableMarks = database.statistics.marks(planner.counted)
     let columns = planned.returnsRows ? planned.columns.map(\.description) : nil
     if prepared.isResultFixed {

@@ -4,6 +4,7 @@ internal import Transactions
 internal import Values
 
 extension SQLSession: StatementServices {
+  var settingsGeneration: UInt64 { settings.generation }
   var sessionID: UInt64 { id }
   var sequences: SequenceStore { database.sequences }
   var statistics: StatisticsStore { database.statistics }

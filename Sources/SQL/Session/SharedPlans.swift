@@ -52,7 +52,7 @@ struct SharedPlans {
       known.pause -= 1
       return nil
     }
-    guard seen.repeats(pattern.hash), !ProcessMemory.isOver, !RepeatedStatements.mayPass(text) else { return nil }
+    guard seen.repeats(pattern.hash), !ProcessMemory.isOver else { return nil }
     if kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
       kept.remove(at: oldest)
     }
@@ -82,7 +82,7 @@ extension SQLSession {
       return nil
     }
     if runner !== known {
-      guard runner.replanning == nil, let isGuess = runner.plan.readsBetweenBounds,
+      guard runner.replanning == nil, !plan.statement.mayPass, let isGuess = runner.plan.readsBetweenBounds,
         runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo)
       else {
         plan.setAside()

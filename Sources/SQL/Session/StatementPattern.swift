@@ -27,7 +27,7 @@ struct StatementPattern {
   let constants: [Constant]
 
   /// Nil if it has no such constants.
-  init?(_ statement: Syntax.Statement) {
+  init?(_ statement: Syntax.Statement, text: String) {
     var taken = Taken()
     let pattern: Syntax.Statement
     switch statement {
@@ -54,10 +54,27 @@ struct StatementPattern {
       pattern = .delete(delete)
     default: return nil
     }
-    guard !taken.constants.isEmpty else { return nil }
+    guard !taken.constants.isEmpty, Self.isASCII(text, but: taken.constants) else { return nil }
     key = Key(statement: pattern, types: taken.types)
     hash = key.hashValue
     constants = taken.constants
+  }
+
+  /// Whether all that is beyond ASCII, or may be an escape for it, lies in the constants. Trees are compared as strings are, for
+  /// which é is the same as e with an accent.
+  private static func isASCII(_ text: String, but constants: [Constant]) -> Bool {
+    func counts(_ text: String) -> SIMD2<Int> {
+      var counts = SIMD2<Int>.zero
+      for byte in text.utf8 {
+        if byte >= 0x80 { counts.x += 1 }
+        if byte == UInt8(ascii: "\\") || byte == UInt8(ascii: "&") { counts.y += 1 }
+      }
+      return counts
+    }
+    var left = counts(text)
+    if left == .zero { return true }
+    for case .text(let constant) in constants { left &-= counts(constant) }
+    return left == .zero
   }
 
   /// The constants that were taken out so far.

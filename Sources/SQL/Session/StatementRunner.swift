@@ -237,6 +237,8 @@ package final class PreparedStatement {
   /// The variables and the transition tables of the function whose statement it is.
   var variables: VariableNames?
   var transitions: [String: SetFunction] = [:]
+  /// Whether its plan has a constant that may be another one tomorrow.
+  var mayPass = false
   /// The settings under which it was planned.
   var plannedSettings = UInt64.max
   /// What tables were like then: their marks, and the count of changes for which those were last found to be the same.
