@@ -43,6 +43,11 @@ struct SharedPlans {
   private var uses: UInt64 = 0
   fileprivate var runs = 0
 
+  /// The statement that is kept for a pattern, as far as hashes tell.
+  func statement(like pattern: StatementPattern) -> PreparedStatement? {
+    kept.first { $0.hash == pattern.hash }?.statement
+  }
+
   /// The pattern's, unless it comes for the first time or is set aside.
   mutating func plan(for pattern: StatementPattern, text: String) -> Plan? {
     uses += 1

@@ -146,9 +146,11 @@ extension SQLSession {
     let slow = database.slowStatements
     guard slow.awaitsAny(at: statementStart), !prepared.isInternal else { return nil }
     let awaitings = slow.awaitings.load(ordering: .relaxed)
-    guard prepared.unawaitedAt != awaitings else { return nil }
+    // Finding a statement's shape takes as long as parsing it: one answers for all of a pattern.
+    let asked = prepared.pattern.flatMap { sharedPlans.statement(like: $0) } ?? prepared
+    guard asked.unawaitedAt != awaitings else { return nil }
     if slow.takeAttempt(SlowStatements.Key(prepared, role: user)) { return Measurement() }
-    prepared.unawaitedAt = awaitings
+    asked.unawaitedAt = awaitings
     return nil
   }
 
