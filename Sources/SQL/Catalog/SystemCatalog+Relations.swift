@@ -36,7 +36,7 @@ extension SystemCatalog {
         rows.append([
           oid(row.id), text(row.name), oid(row.schema), int(rowType.id == .record ? 0 : Int(rowType.number)), int(0),
           oid(row.owner), int(context.accessMethod(row.id) ?? (hasRows ? 2 : 0)), oid(row.id), int(0),
-          int(tuples > 0 ? Int(tuples / 100) + 1 : 0), .double(tuples), int(0), int(0),
+          int(tuples > 0 ? Int(min(tuples / 100 + 1, Double(Int32.max))) : 0), .double(tuples), int(0), int(0),
           flag(!(row.table?.indexes.isEmpty ?? true)), flag(false), text(context.persistence(of: row)),
           text(row.kind), int(row.columns.count), int(row.table?.checks.count ?? 0),
           flag(row.kind == "v" || row.kind == "m"), flag(hasTriggers),

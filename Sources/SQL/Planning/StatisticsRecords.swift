@@ -37,9 +37,11 @@ struct StatisticsRecord {
   /// What to believe of the table where it takes `sizeBytes` by now.
   func statistics(sizeBytes now: Double) -> TableStatistics {
     var statistics = statistics
-    guard sizeBytes > 0, now > 0 else { return statistics }
+    guard sizeBytes >= 1, now > 0 else { return statistics }
     let growth = now / sizeBytes
-    if growth > Self.usualGrowth || growth < 1 / Self.usualGrowth { statistics.rows *= growth }
+    if growth > Self.usualGrowth || growth < 1 / Self.usualGrowth {
+      statistics.rows = min(statistics.rows * growth, Self.greatestSize)
+    }
     return statistics
   }
 

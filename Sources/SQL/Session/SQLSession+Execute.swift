@@ -20,8 +20,7 @@ extension SQLSession {
       text: text, types: [], isSimple: true, escapesStrings: settings.frequent.escapesStrings)
     if let known = repeated.find(key, settings: settings.generation) {
       try run(known, [], sink, mayDefer: true)
-      if block == .none { portals.removeAll() }
-      return
+      return try endQuery()
     }
     let statements: [Syntax.ParsedStatement]
     do throws(SQLError) {
@@ -48,7 +47,12 @@ extension SQLSession {
       try run(prepared, [], sink, isPart: statements.count > 1, mayDefer: isLast)
       if statements.count == 1 { repeated.note(key, prepared) }
     }
-    if block == .implicit { try commit(mayDefer: true) }
+    try endQuery()
+  }
+
+  private func endQuery() throws(SQLError) {
+    // Where the last statement is COMMIT, the block lasts until that is done.
+    if block == .implicit, pendingCommit == nil { try commit(mayDefer: true) }
     // Portals last as long as their transaction.
     if block == .none { portals.removeAll() }
   }

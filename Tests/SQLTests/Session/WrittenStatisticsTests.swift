@@ -169,6 +169,9 @@ import Transactions
       for (key, value) in records {
         var changed = value
         switch round % 3 {
+        // The table took next to nothing then, and has grown beyond all numbers.
+        case 0 where round == 0 && changed.count > 25:
+          changed.replaceSubrange(17..<25, with: repeatElement(1, count: 8))
         case 0: changed.removeLast(next(changed.count) + 1)
         case 1: changed[next(min(changed.count, 40))] = UInt8(next(256))
         default: changed = (0..<next(64)).map { _ in UInt8(next(256)) }
