@@ -79,7 +79,7 @@ package struct AccessPath: Sendable {
   package var isIndexOnly = false
   /// At most one row: every column of a unique key is given.
   package var isPoint = false
-  /// Whole primary keys, several: each is looked up, which takes a third of seeking it.
+  /// Whole primary keys, several: each is looked up, which is quicker than to seek it in every run.
   package var isKeyList = false
   /// The conditions that the bounds stand for, for EXPLAIN.
   package var conditions: [TypedExpression] = []

@@ -9,7 +9,8 @@ internal import Values
 //    settings that it was made under.
 // 2. Its plan is used where no value could have a much better one: it finds rows by whole keys, or reads one table between
 //    bounds. Of the second kind it is set aside for a while when it has been slow.
-// 3. Whatever is wrong with a statement or a constant is said of the statement as it was sent, which is then planned itself.
+// 3. Where the pattern cannot be planned, or a constant cannot be read as its type, the statement is planned itself, and says
+//    so. That a value does not fit its column is found only when a row gets to it.
 
 /// The plans of a session's patterns.
 struct SharedPlans {
