@@ -9,6 +9,7 @@ import subprocess
 import time
 
 import machine
+import mapper
 
 LEVELS = {"rc": "read committed", "rr": "repeatable read", "ser": "serializable"}
 SEED = 20260117
@@ -401,6 +402,13 @@ def served(options):
                 "served", f"{table} as text with constants, served", counted(clients, "client"), clients, SQL,
                 lambda world, system, script=script, clients=clients: pgbench(world, system, script, clients, mode="simple"),
                 "pgbench -M simple, its default: nothing is prepared"))
+    for position, name in enumerate(mapper.SCRIPTS):
+        cases.append(Case(
+            "mapper", "Statements of an object mapper, served", name, position, SQL,
+            lambda world, system, name=name: mapped(world, system, [name]), "one client of pgbench -M simple: lib/mapper.py"))
+    cases.append(Case(
+        "mapper", "Statements of an object mapper, served", "all, by 8 clients", len(mapper.SCRIPTS), SQL,
+        lambda world, system: mapped(world, system, mapper.SCRIPTS, 8), "pgbench -M simple: lib/mapper.py"))
     for clients in options.clients:
         cases.append(Case(
             "put", "Durable put of one row or key, served", counted(clients, "client"), clients, SQL + ["redis", "etcd"],
@@ -502,6 +510,19 @@ def percentiles(prefix):
     last = len(latencies) - 1
     return {name: latencies[int(last * part)] for name, part in
             (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 1))}
+
+
+def mapped(world, system, names, clients=1):
+    """Those of the mapper's statements, each as often as the others."""
+    scripts = []
+    for place, name in enumerate(names):
+        scripts += ["-f", os.path.join(world.work, f"mapper-{place}.sql")]
+        with open(scripts[-1], "w") as file:
+            file.write(mapper.SCRIPTS[name])
+    figures = pgbench(
+        world, system, scripts, clients, what="mapper", mode="simple", make=lambda server: psql(server, mapper.SCHEMA))
+    figures.pop("bytes", None)
+    return figures
 
 
 def insert_rows(world, server, clients, size=100, more=(), longer=1):

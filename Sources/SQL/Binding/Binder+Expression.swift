@@ -180,11 +180,7 @@ extension Binder {
         .undefinedTable, "missing FROM-clause entry for table \"\(table)\"", position: place(position))
     }
     let name = parts[parts.count - 1]
-    let found = item.columns.filter { $0.name == name }
-    guard found.count <= 1 else {
-      throw SQLError(.ambiguousColumn, "column reference \"\(name)\" is ambiguous", position: place(position))
-    }
-    guard let column = found.first else {
+    guard let column = try item.columns.named(name, at: place(position)) else {
       if name == "tableoid", let number = tableNumber(of: item, at: place(position)) { return number }
       if let column = try systemColumn(name, of: item, clause, at: place(position)) { return column }
       if let call = call(name, with: Syntax.Expression(.column([table]), position)) {

@@ -283,7 +283,7 @@ extension Binder {
       }
     }
     for column in columns {
-      if let slot = column.expression.columnSlot { slotNames[slot] = "\(name).\(column.name)" }
+      if let slot = column.expression.columnSlot { slotNames[slot] = (name, column.name) }
     }
     return RangeItem(alias: name, schema: schema, columns: columns)
   }
@@ -520,7 +520,7 @@ extension Binder {
   }
 
   /// Whether `plan` itself reads any of `slots`, which come from beside it (LATERAL).
-  private func reads(_ plan: LogicalPlan, _ slots: Set<FrameSlot>) -> Bool {
+  private func reads(_ plan: LogicalPlan, _ slots: SlotSet) -> Bool {
     !freeSlots(of: BoundQuery(plan: plan, columns: [])).isDisjoint(with: slots)
   }
 

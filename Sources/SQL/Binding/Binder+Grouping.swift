@@ -26,9 +26,9 @@ extension Binder {
     guard !parts.keys.isEmpty, let first = parts.sets.first else { return [] }
     // Of several grouping sets what is in all of them.
     let common = parts.sets.dropFirst().reduce(Set(first)) { $0.intersection($1) }
-    let grouped = Set(common.compactMap { parts.keys[$0].expression.columnSlot })
-    let keys = Set(parts.keys.compactMap(\.expression.columnSlot))
-    var used: Set<FrameSlot> = []
+    let grouped = SlotSet(common.compactMap { parts.keys[$0].expression.columnSlot })
+    let keys = SlotSet(parts.keys.compactMap(\.expression.columnSlot))
+    var used: SlotSet = []
     for output in parts.outputs { collectSlots(output.expression, &used) }
     for key in parts.order { collectSlots(key.expression, &used) }
     if let having = parts.having { collectSlots(having, &used) }
@@ -106,20 +106,20 @@ extension TypedExpression {
 /// Replaces keys and aggregates by slots, and refuses ungrouped columns.
 private final class GroupingRewriter {
   let binder: Binder
-  let inputSlots: Set<FrameSlot>
+  let inputSlots: SlotSet
   let keys: [GroupKey]
   /// The columns of the input that can be used as they are.
-  let keySlots: Set<FrameSlot>
+  let keySlots: SlotSet
   var aggregates: [AggregateItem]
   var groupings: [(keys: [Int], slot: FrameSlot)] = []
 
   /// - Parameter firsts: aggregates that stand for columns: see `addDependentKeys`.
-  init(_ binder: Binder, inputSlots: Set<FrameSlot>, keys: [GroupKey], firsts: [AggregateItem]) {
+  init(_ binder: Binder, inputSlots: SlotSet, keys: [GroupKey], firsts: [AggregateItem]) {
     self.binder = binder
     self.inputSlots = inputSlots
     self.keys = keys
     aggregates = firsts
-    keySlots = Set(keys.map(\.slot) + firsts.map(\.slot))
+    keySlots = SlotSet(keys.map(\.slot) + firsts.map(\.slot))
   }
 
   func addGrouping(_ arguments: [TypedExpression], _ slot: FrameSlot) throws(SQLError) {

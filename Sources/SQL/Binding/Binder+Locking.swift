@@ -26,7 +26,7 @@ extension Binder {
       guard targets.count > first else { return marked }
       var node = LockNode(input: marked, targets: Array(targets[first...]))
       targets.removeSubrange(first...)
-      _ = addRechecks(marked, Set(node.targets.map(\.base)), to: &node.rechecks)
+      _ = addRechecks(marked, SlotSet(node.targets.map(\.base)), to: &node.rechecks)
       return .lock(node)
     }
     /// - Parameter known: what holds of the rows that are kept: an outer join whose nulls it drops has none.
@@ -105,12 +105,12 @@ extension Binder {
   /// - Parameter lateral: the slots outside of `plan` that it reads, and that may get other values.
   /// - Returns: the slots that may get other values; nil if `plan` stays as it is.
   private func addRechecks(
-    _ plan: LogicalPlan, _ bases: Set<FrameSlot>, lateral: Set<FrameSlot>? = nil, to steps: inout [LockNode.Recheck]
-  ) -> Set<FrameSlot>? {
+    _ plan: LogicalPlan, _ bases: SlotSet, lateral: SlotSet? = nil, to steps: inout [LockNode.Recheck]
+  ) -> SlotSet? {
     switch plan {
     case .scan(let scan) where bases.contains(scan.base):
       steps += scan.guards.map { .test($0) }
-      return Set(plan.ownSlots).union(lateral ?? [])
+      return SlotSet(plan.ownSlots).union(lateral ?? [])
     case .scan, .oneRow: return lateral
     case .filter(let input, let condition):
       guard let changed = addRechecks(input, bases, lateral: lateral, to: &steps) else { return nil }
@@ -119,7 +119,7 @@ extension Binder {
     case .project(let input, let items):
       guard let changed = addRechecks(input, bases, lateral: lateral, to: &steps) else { return nil }
       let again = items.filter { item in
-        var used: Set<FrameSlot> = []
+        var used: SlotSet = []
         collectSlots(item.expression, &used)
         return !used.isDisjoint(with: changed)
       }
@@ -131,7 +131,7 @@ extension Binder {
       let second = addRechecks(right, bases, lateral: kind == .inner && !read.isEmpty ? read : nil, to: &steps)
       let sides = [first, second].compactMap { $0 }
       guard !sides.isEmpty else { return nil }
-      let changed = sides.reduce(into: Set<FrameSlot>()) { $0.formUnion($1) }
+      let changed = sides.reduce(into: SlotSet()) { $0.formUnion($1) }
       guard let condition else { return changed }
       guard kind != .inner else {
         steps.append(.test(condition))

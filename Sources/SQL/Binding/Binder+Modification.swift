@@ -18,7 +18,7 @@ extension Binder {
   ) -> RangeItem {
     scannedTables.append((base, table))
     let columns = table.live.map { column in
-      slotNames[base + column.place] = "\(alias).\(column.name)"
+      slotNames[base + column.place] = (alias, column.name)
       return ScopeColumn(
         name: column.name, expression: .column(base + column.place, column.type), table: table.id,
         number: column.number)

@@ -17,7 +17,7 @@ extension Binder {
       return aggregate
     }
     let select = try context(of: owner, at: position)
-    var used: Set<FrameSlot> = []
+    var used: SlotSet = []
     for child in aggregate.children { collectSlots(child, &used) }
     if select.outerAggregates.contains(where: { used.contains($0.slot) }) {
       try checkAggregate(.aggregateArgument, at: position)
@@ -47,12 +47,12 @@ extension Binder {
   /// The innermost scope that a column in `expressions` is from; nil if there is none.
   private func owner(of expressions: [TypedExpression], _ scope: Scope) -> Scope? {
     guard scope.parent != nil else { return nil }
-    var used: Set<FrameSlot> = []
+    var used: SlotSet = []
     for expression in expressions { collectSlots(expression, &used) }
     guard !used.isEmpty else { return nil }
     var next: Scope? = scope
     while let current = next {
-      var own: Set<FrameSlot> = Set(current.select?.outerAggregates.map(\.slot) ?? [])
+      var own: SlotSet = SlotSet(current.select?.outerAggregates.map(\.slot) ?? [])
       for item in current.namespace.items {
         for column in item.columns { collectSlots(column.expression, &own) }
       }

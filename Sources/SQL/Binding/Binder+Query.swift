@@ -40,7 +40,7 @@ extension Binder {
       let (unified, type) = try resolver.unify(bound.map { $0[column] }, "VALUES")
       for row in bound.indices { bound[row][column] = unified[row] }
       let slot = newSlot(type)
-      slotNames[slot] = "*VALUES*.column\(column + 1)"
+      slotNames[slot] = ("*VALUES*", "column\(column + 1)")
       columns.append(OutputColumn(name: "column\(column + 1)", expression: .column(slot, type)))
     }
     let slots = columns.compactMap(\.expression.columnSlot)

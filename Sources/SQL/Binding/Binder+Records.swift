@@ -49,7 +49,7 @@ extension Binder {
 
   /// Remembers the fields of a record that a subquery puts into `slot`: those that lie in slots too where they are, the others
   /// in the record.
-  func noteRecord(_ value: TypedExpression, in slot: FrameSlot, _ produced: Set<FrameSlot>) throws(SQLError) {
+  func noteRecord(_ value: TypedExpression, in slot: FrameSlot, _ produced: SlotSet) throws(SQLError) {
     guard let fields = fields(of: value) else { return }
     if fields.allSatisfy({ produced.contains($0.value.columnSlot ?? -1) }) {
       recordFields[slot] = fields

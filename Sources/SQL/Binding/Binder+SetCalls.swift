@@ -12,7 +12,7 @@ extension Binder {
     var plan = input
     var rest = items
     while !rest.isEmpty {
-      let open = Set(rest.flatMap(\.slots))
+      let open = SlotSet(rest.flatMap(\.slots))
       let ready = rest.filter { slots(of: $0).isDisjoint(with: open) }
       plan = .projectSet(plan, FunctionScanNode(items: ready, ordinality: nil, alias: ""))
       rest.removeAll { slots(of: $0).isDisjoint(with: open) }
@@ -48,13 +48,13 @@ extension Binder {
   }
 
   /// The first slots of the calls that `expressions` read, directly or through other calls.
-  func setCalls(_ items: [FunctionScanNode.Item], of expressions: [TypedExpression]) -> Set<FrameSlot> {
+  func setCalls(_ items: [FunctionScanNode.Item], of expressions: [TypedExpression]) -> SlotSet {
     guard !items.isEmpty, !expressions.isEmpty else { return [] }
-    var used: Set<FrameSlot> = []
+    var used: SlotSet = []
     for expression in expressions { collectSlots(expression, &used) }
-    var found: Set<FrameSlot> = []
+    var found: SlotSet = []
     // A call's arguments are bound before it: the last call may need those before.
-    for item in items.reversed() where !used.isDisjoint(with: item.slots) {
+    for item in items.reversed() where !used.isDisjoint(with: SlotSet(item.slots)) {
       found.insert(item.slots[0])
       used.formUnion(slots(of: item))
     }
@@ -70,8 +70,8 @@ extension Binder {
     }
   }
 
-  private func slots(of item: FunctionScanNode.Item) -> Set<FrameSlot> {
-    var used: Set<FrameSlot> = []
+  private func slots(of item: FunctionScanNode.Item) -> SlotSet {
+    var used: SlotSet = []
     for argument in item.call.expressions { collectSlots(argument, &used) }
     return used
   }

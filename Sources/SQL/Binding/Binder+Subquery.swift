@@ -127,9 +127,9 @@ extension Binder {
   }
 
   /// The slots that `query` reads and does not produce.
-  func freeSlots(of query: BoundQuery) -> Set<FrameSlot> {
-    var produced: Set<FrameSlot> = []
-    var used: Set<FrameSlot> = []
+  func freeSlots(of query: BoundQuery) -> SlotSet {
+    var produced: SlotSet = []
+    var used: SlotSet = []
     query.plan.forEachNode { node in
       produced.formUnion(node.ownSlots)
       for expression in node.expressions { collectSlots(expression, &used) }
@@ -140,7 +140,7 @@ extension Binder {
   }
 
   /// The same of a query of WITH, which whoever reads its rows depends on, too.
-  func freeSlots(ofCommonTable id: Int) -> Set<FrameSlot> {
+  func freeSlots(ofCommonTable id: Int) -> SlotSet {
     if let known = commonTables[id].outer { return known }
     guard case .query(let query) = commonTables[id].body else { return [] }
     let found = freeSlots(of: query)
@@ -167,12 +167,13 @@ extension Binder {
   }
 
   /// The slots that `expression` reads, those of its subqueries included.
-  func collectSlots(_ expression: TypedExpression, _ used: inout Set<FrameSlot>) {
+  func collectSlots(_ expression: TypedExpression, _ used: inout SlotSet) {
     switch expression.node {
-    case .column(let slot): used.insert(slot)
+    case .column(let slot): return used.insert(slot)
+    case .constant: return
     case .subplan(let id, _): used.formUnion(subqueries[id].outer)
     default: break
     }
-    for child in expression.children { collectSlots(child, &used) }
+    expression.forEachChild { collectSlots($0, &used) }
   }
 }

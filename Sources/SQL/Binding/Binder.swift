@@ -26,8 +26,7 @@ package final class Binder {
   var recursions = 0
   /// Where the columns of every scanned or changed table begin.
   var scannedTables: [(base: FrameSlot, table: TableDescriptor)] = []
-  /// What the slots of FROM are called, for messages.
-  var slotNames: [FrameSlot: String] = [:]
+  var slotNames = SlotNames()
   /// Fields of records that a subquery put into one slot (Binder+Records.swift).
   var recordFields: [FrameSlot: [(name: String, value: TypedExpression)]] = [:]
   /// Parameters that stand in ROW(…): text, if nothing says otherwise.
@@ -96,7 +95,7 @@ package final class Binder {
   }
   var slotCount: Int { slotTypes.count }
   /// A slot's name as messages show it.
-  func describe(_ slot: FrameSlot) -> String { slotNames[slot] ?? "?column?" }
+  func describe(_ slot: FrameSlot) -> String { slotNames[slot].map { "\($0.table).\($0.column)" } ?? "?column?" }
 
   /// An expression's value in a slot of its own: the slot itself if it is one already.
   func slot(for expression: TypedExpression, _ computed: inout [(slot: FrameSlot, expression: TypedExpression)])

@@ -66,6 +66,13 @@ package struct TableScan: Sendable {
   /// What policies say of the rows: all must hold before anything else looks at one.
   package var guards: [TypedExpression] = []
   package func slot(_ column: ColumnDescriptor) -> FrameSlot { base + column.place }
+  var columnSlots: Range<FrameSlot> { base..<base + table.columns.count }
+  /// Those that it writes.
+  var slots: SlotSet {
+    var slots = SlotSet(columnSlots)
+    if let keySlot { slots.insert(keySlot) }
+    return slots
+  }
 }
 
 /// FOR UPDATE and its kin. A row that changed since the snapshot is read again, and goes through `rechecks` with the same
@@ -271,7 +278,7 @@ package struct BoundCommonTable: Sendable {
   package var materialized: Bool?
   package var references = 0
   /// `Binder.freeSlots(ofCommonTable:)` and `Binder.recursions(around:)`, once they were asked for.
-  var outer: Set<FrameSlot>?
+  var outer: SlotSet?
   var recursions: Set<Int>?
 }
 
@@ -338,19 +345,24 @@ extension LogicalPlan {
   }
 
   /// The slots that may be read above this node.
-  package var slots: Set<FrameSlot> {
-    var found: Set<FrameSlot> = []
+  package var slots: SlotSet {
+    var found: SlotSet = []
     collectSlots(into: &found)
     return found
   }
 
-  private func collectSlots(into found: inout Set<FrameSlot>) {
-    if case .join(.semi, let left, _, _) = self { return left.collectSlots(into: &found) }
-    if case .join(.anti, let left, _, _) = self { return left.collectSlots(into: &found) }
-    found.formUnion(ownSlots)
+  private func collectSlots(into found: inout SlotSet) {
     switch self {
-    case .aggregate, .setOperation, .recursive: break
-    default: for input in inputs { input.collectSlots(into: &found) }
+    case .scan(let scan):
+      found.formUnion(scan.columnSlots)
+      if let key = scan.keySlot ?? scan.possibleKeySlot { found.insert(key) }
+    case .join(let kind, let left, let right, _):
+      left.collectSlots(into: &found)
+      if kind != .semi, kind != .anti { right.collectSlots(into: &found) }
+    case .aggregate, .setOperation, .recursive: found.formUnion(ownSlots)
+    default:
+      found.formUnion(ownSlots)
+      for input in inputs { input.collectSlots(into: &found) }
     }
   }
 

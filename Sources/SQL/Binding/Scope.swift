@@ -14,6 +14,20 @@ struct ScopeColumn {
   var isPlain = false
 }
 
+extension [ScopeColumn] {
+  /// - Throws: ambiguous_column (42702) where several have the name.
+  func named(_ name: String, at position: Int?) throws(SQLError) -> ScopeColumn? {
+    var found: Int?
+    for place in indices where self[place].name == name {
+      guard found == nil else {
+        throw SQLError(.ambiguousColumn, "column reference \"\(name)\" is ambiguous", position: position)
+      }
+      found = place
+    }
+    return found.map { self[$0] }
+  }
+}
+
 /// An item of FROM.
 struct RangeItem {
   var alias: String
@@ -158,24 +172,22 @@ enum Clause {
 extension Scope {
   /// What an unqualified name means: the column, and nil if there is none here or in an outer query.
   func column(_ name: String, at position: Int) throws(SQLError) -> ScopeColumn? {
-    var found: ScopeColumn?
-    for column in namespace.columns where column.name == name {
-      guard found == nil else {
-        throw SQLError(.ambiguousColumn, "column reference \"\(name)\" is ambiguous", position: position)
-      }
-      found = column
-    }
-    if let found { return found }
+    if let found = try namespace.columns.named(name, at: position) { return found }
     return try parent?.column(name, at: position)
   }
 
   /// The item of FROM that `name` names, here or in an outer query.
   func item(_ name: String, schema: String?, at position: Int) throws(SQLError) -> RangeItem? {
-    let found = namespace.items.filter { $0.alias == name && (schema == nil ? !$0.needsSchema : $0.schema == schema) }
-    guard found.count <= 1 else {
-      throw SQLError(.ambiguousAlias, "table reference \"\(name)\" is ambiguous", position: position)
+    let items = namespace.items
+    var found: Int?
+    for place in items.indices
+    where items[place].alias == name && (schema == nil ? !items[place].needsSchema : items[place].schema == schema) {
+      guard found == nil else {
+        throw SQLError(.ambiguousAlias, "table reference \"\(name)\" is ambiguous", position: position)
+      }
+      found = place
     }
-    if let item = found.first { return item }
+    if let found { return items[found] }
     return try parent?.item(name, schema: schema, at: position)
   }
 

@@ -234,6 +234,8 @@ package final class TableDescriptor: Sendable {
   package let live: [ColumnDescriptor]
   /// Their places: all that is needed for each row.
   let livePlaces: [Int]
+  /// Those of the columns in which no two rows are equal.
+  let uniquePlaces: [Int]
 
   package init(_ record: TableRecord, indexes: [IndexDescriptor]) {
     id = record.id
@@ -257,6 +259,8 @@ package final class TableDescriptor: Sendable {
     layout = RowLayout(types: record.columns.map(\.type), missing: record.columns.map(\.missing))
     live = record.columns.filter { !$0.isDropped }
     livePlaces = live.map(\.place)
+    uniquePlaces = indexes.filter { $0.isUnique && $0.predicate == nil && $0.keys.count == 1 }
+      .compactMap(\.keys[0].column).map { $0 - 1 }
   }
 
   package var record: TableRecord {

@@ -18,6 +18,7 @@ final class KeyBounds {
   private enum Equal {
     case one(CompiledExpression)
     case list([CompiledExpression])
+    case constants(ConstantPool)
     case array(CompiledExpression, element: TypeID)
     case null
   }
@@ -53,7 +54,9 @@ final class KeyBounds {
     for bound in path.equal {
       switch bound {
       case .equal(let expression): equal.append(.one(try CompiledExpression(expression)))
-      case .anyOf(let list): equal.append(.list(try compile(list)))
+      case .anyOf(let list):
+        let constants = list.compactMap(\.constantValue)
+        equal.append(constants.count == list.count ? .constants(ConstantPool(constants)) : .list(try compile(list)))
       case .anyElement(let array):
         equal.append(.array(try CompiledExpression(array), element: array.type.element ?? .text))
       case .isNull: equal.append(.null)
@@ -200,6 +203,7 @@ final class KeyBounds {
     case .one(let expression): add(try expression.value(frame, &context))
     case .null: found.append(encode(.null, column))
     case .list(let list): for item in list { add(try item.value(frame, &context)) }
+    case .constants(let constants): for index in 0..<constants.count { add(constants[index]) }
     case .array(let expression, _):
       let array = try expression.value(frame, &context)
       if array.isNull { return [] }

@@ -18,9 +18,9 @@ struct JoinLeaf {
   var on: [TypedExpression] = []
   /// What it waits for where its condition names nothing: a relation of its join's other side.
   var anchor = 0
-  var slots: Set<FrameSlot> = []
+  var slots: SlotSet = []
   /// Slots of other relations that it reads itself (LATERAL).
-  var reads: Set<FrameSlot> = []
+  var reads: SlotSet = []
   /// Tested on it alone.
   var filters: [TypedExpression] = []
 
@@ -48,16 +48,16 @@ struct JoinCluster {
   private(set) var conditions: [Condition] = []
   /// Conditions over none of the relations.
   private(set) var constant: [TypedExpression] = []
-  private let slotsOf: (TypedExpression) -> Set<FrameSlot>
-  private let needed: Set<FrameSlot>
+  private let slotsOf: (TypedExpression) -> SlotSet
+  private let needed: SlotSet
 
   /// - Parameters:
   ///   - conditions: what must hold of the joined rows.
   ///   - needed: the slots that are read above.
   ///   - slotsOf: the slots that an expression reads.
   init(
-    _ leaves: [JoinLeaf], _ conditions: [TypedExpression], needed: Set<FrameSlot>,
-    slotsOf: @escaping (TypedExpression) -> Set<FrameSlot>
+    _ leaves: [JoinLeaf], _ conditions: [TypedExpression], needed: SlotSet,
+    slotsOf: @escaping (TypedExpression) -> SlotSet
   ) {
     self.leaves = leaves
     self.needed = needed
@@ -67,7 +67,7 @@ struct JoinCluster {
   }
 
   /// The relations that have any of `slots`.
-  func relations(_ slots: Set<FrameSlot>) -> RelationSet {
+  func relations(_ slots: SlotSet) -> RelationSet {
     var set: RelationSet = 0
     for (index, leaf) in leaves.enumerated() where !slots.isDisjoint(with: leaf.slots) {
       set |= 1 << RelationSet(index)
@@ -148,7 +148,7 @@ struct JoinCluster {
   }
 
   /// The slots that are read behind the join of `set`: by the query, and by joins to come.
-  func needed(behind set: RelationSet) -> Set<FrameSlot> {
+  func needed(behind set: RelationSet) -> SlotSet {
     var slots = needed
     for known in classes where known.relations & ~set != 0 {
       if let member = known.members.first(where: { set >> RelationSet($0.leaf) & 1 == 1 }) {

@@ -6,7 +6,7 @@ final class JoinPlanner {
   private struct Part {
     var node: PlanNode
     var set: RelationSet
-    var slots: Set<FrameSlot>
+    var slots: SlotSet
     /// The relation, if it is a single one.
     var leaf: Int? { self.set.nonzeroBitCount == 1 ? self.set.trailingZeroBitCount : nil }
   }
@@ -21,10 +21,13 @@ final class JoinPlanner {
   private var bases: [PlanNode] = []
   private var order = JoinOrder()
   private var lookups: [LookupKey: PlanNode?] = [:]
+  /// Those that were planned for a relation, with what they were planned of.
+  private var made: [[(conditions: [TypedExpression], needed: SlotSet, node: PlanNode?)]]
 
   init(_ planner: Planner, _ cluster: JoinCluster) {
     self.planner = planner
     self.cluster = cluster
+    made = Array(repeating: [], count: cluster.leaves.count)
     for (index, leaf) in cluster.leaves.enumerated() {
       var base = planner.plan(leaf.plan, needed: cluster.needed(behind: bit(index)), filters: leaf.filters)
       base.cost = JoinPlanner.cost(base)
@@ -260,13 +263,24 @@ final class JoinPlanner {
   }
 
   /// The lookup as it is run. What it compares with depends on the whole of `others`: a class is represented by one column.
-  private func makeLookup(_ relation: Int, from others: RelationSet, needed: Set<FrameSlot>) -> PlanNode? {
+  private func makeLookup(_ relation: Int, from others: RelationSet, needed: SlotSet) -> PlanNode? {
     let leaf = cluster.leaves[relation]
     let conditions =
       leaf.kind == .inner
       ? cluster.equalities(bit(relation), others) + cluster.newConditions(others, bit(relation)) : leaf.on
-    let found = planner.lookup(leaf.plan, needed: needed, filters: leaf.filters + conditions)
-    if let found { return found }
+    let own = needed.intersection(leaf.slots)
+    for known in made[relation]
+    where known.needed == own && known.conditions.elementsEqual(conditions, by: { $0.isSame(as: $1) }) {
+      return known.node
+    }
+    let node = makeLookup(relation, by: conditions, needed: needed)
+    made[relation].append((conditions, own, node))
+    return node
+  }
+
+  private func makeLookup(_ relation: Int, by conditions: [TypedExpression], needed: SlotSet) -> PlanNode? {
+    let leaf = cluster.leaves[relation]
+    if let found = planner.lookup(leaf.plan, needed: needed, filters: leaf.filters + conditions) { return found }
     if leaf.isLateral { return planner.filtered(bases[relation], conditions) }
     guard !conditions.isEmpty else { return nil }
     return planner.lookup(
@@ -299,14 +313,14 @@ final class JoinPlanner {
     return found
   }
 
-  private func makeReversed(_ relation: Int, _ waiting: Int, needed: Set<FrameSlot>) -> PlanNode? {
+  private func makeReversed(_ relation: Int, _ waiting: Int, needed: SlotSet) -> PlanNode? {
     let (own, leaf) = (cluster.leaves[relation], cluster.leaves[waiting])
     guard order.relations[waiting].requires == bit(relation), distinctKeys(leaf, own.slots) != nil else { return nil }
     return planner.lookup(own.plan, needed: needed, filters: own.filters + leaf.on)
   }
 
   /// What a semi join compares of its right side, if it does nothing but compare: different keys find different rows.
-  private func distinctKeys(_ leaf: JoinLeaf, _ others: Set<FrameSlot>) -> [TypedExpression]? {
+  private func distinctKeys(_ leaf: JoinLeaf, _ others: SlotSet) -> [TypedExpression]? {
     var keys: [TypedExpression] = []
     for part in leaf.on {
       guard let key = planner.hashKey(part, others, leaf.slots), planner.slots(key.probe).isSubset(of: others) else {
@@ -323,7 +337,7 @@ final class JoinPlanner {
     var kind: JoinKind
     var conditions: [TypedExpression]
     var rows: Double
-    var needed: Set<FrameSlot>
+    var needed: SlotSet
   }
 
   private func cheapest(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
@@ -348,7 +362,7 @@ final class JoinPlanner {
     return loop(join, a.node, one, b.slots)
   }
 
-  private func loop(_ join: Join, _ outer: PlanNode, _ one: PlanNode, _ slots: Set<FrameSlot>) -> PlanNode {
+  private func loop(_ join: Join, _ outer: PlanNode, _ one: PlanNode, _ slots: SlotSet) -> PlanNode {
     PlanNode(
       .nestedLoop(
         join.kind, outer: outer, inner: one, condition: nil, innerSlots: slots.intersection(join.needed).sorted()),

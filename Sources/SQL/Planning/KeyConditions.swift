@@ -60,19 +60,21 @@ enum KeyConditions {
   /// Whether values of `source` can be encoded as keys of a column of `target` with the same order. Integers of other
   /// widths are clamped when they are encoded.
   static func isCompatible(_ source: TypeID, with target: TypeID) -> Bool {
-    if source == target { return true }
-    let integers: Set<TypeID> = [.int2, .int4, .int8]
-    if integers.contains(source), integers.contains(target) { return true }
-    let texts: Set<TypeID> = [.text, .varchar, .name]
-    if texts.contains(source), texts.contains(target) { return true }
-    let objects: Set<TypeID> = [.oid, .regclass, .regtype, .regproc, .regnamespace, .regrole]
-    return objects.contains(source) && objects.contains(target)
+    func family(_ type: TypeID) -> TypeID {
+      switch type {
+      case .int2, .int4: .int8
+      case .varchar, .name: .text
+      case .regclass, .regtype, .regproc, .regnamespace, .regrole: .oid
+      default: type
+      }
+    }
+    return family(source) == family(target)
   }
 
   /// The conditions among `conjuncts` on expressions over `own` slots whose other side does not need `own`.
   static func find(
-    _ conjuncts: [TypedExpression], own: Set<FrameSlot>, isArm: Bool = false,
-    slots: (TypedExpression) -> Set<FrameSlot>
+    _ conjuncts: [TypedExpression], own: SlotSet, isArm: Bool = false,
+    slots: (TypedExpression) -> SlotSet
   ) -> [KeyCondition] {
     var found: [KeyCondition] = []
     func isSubject(_ expression: TypedExpression) -> Bool {

@@ -369,7 +369,7 @@ struct ExpressionPrinter {
     case .constant(let datum): return constant(datum, expression.type)
     case .parameter(let n): return "$\(n)"
     case .column(let slot):
-      if let name = binder.slotNames[slot] { return name.split(separator: ".").last.map(String.init) ?? name }
+      if let name = binder.slotNames[slot] { return name.column }
       guard let value = computed[slot] else { return "#\(slot)" }
       return value.columnSlot == nil ? "(\(text(value)))" : text(value)
     case .slot(let n): return "$slot\(n)"

@@ -5,11 +5,11 @@ internal import Values
 
 extension Planner {
   func barrier(
-    _ input: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+    _ input: LogicalPlan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let own = input.slots
     // What the view computes may fail, too, for rows that it leaves out.
-    var stored: Set<FrameSlot> = []
+    var stored: SlotSet = []
     input.forEachNode { if case .scan = $0 { stored.formUnion($0.ownSlots) } }
     func isSilent(_ expression: TypedExpression) -> Bool {
       !expression.contains { !$0.isLeakproofStep } && slots(expression).intersection(own).isSubset(of: stored)

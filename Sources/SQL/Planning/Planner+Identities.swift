@@ -5,10 +5,10 @@ internal import Values
 extension Planner {
   /// The rows that a condition names by `ctid`; nil if none does.
   func byIdentities(
-    _ scan: TableScan, key: FrameSlot, needed: Set<FrameSlot>, filters: [TypedExpression]
+    _ scan: TableScan, key: FrameSlot, needed: SlotSet, filters: [TypedExpression]
   ) -> PlanNode? {
     guard scan.isOnly || !binder.catalog.hasMembers(scan.table) else { return nil }
-    let own = Set(scan.table.columns.indices.map { scan.base + $0 } + [key])
+    let own = SlotSet(scan.columnSlots).union([key])
     let conditions = KeyConditions.find(filters, own: own) { self.slots($0) }
     guard let found = conditions.first(where: { $0.isExact && $0.bound != nil && RowIdentity.isIdentity($0.subject) })
     else { return nil }

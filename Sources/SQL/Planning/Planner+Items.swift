@@ -6,7 +6,7 @@ internal import Values
 extension Planner {
   /// What a GIN index can do for the conditions; nil if it can do nothing.
   func itemPath(
-    _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ own: Set<FrameSlot>
+    _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ own: SlotSet
   ) -> (path: AccessPath, filter: TypedExpression?, cost: Double, weight: Double)? {
     guard impliedParts(of: index, scan, conditions) != nil else { return nil }
     var path = AccessPath(index: index)
@@ -28,7 +28,7 @@ extension Planner {
   }
 
   private func itemCondition(
-    _ condition: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: Set<FrameSlot>
+    _ condition: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: SlotSet
   ) -> ItemCondition? {
     for (subject, symbol, query) in condition.itemComparisons
     where slots(query).isDisjoint(with: own) && !query.callsVolatile {

@@ -4,7 +4,7 @@ internal import Values
 extension Planner {
   /// Joins of every kind. What can be joined in another order becomes one cluster (JoinCluster, JoinOrder).
   func join(
-    _ node: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey] = [],
+    _ node: LogicalPlan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey] = [],
     limit: Double? = nil
   ) -> PlanNode {
     let node = narrowed(node, filters)
@@ -42,7 +42,7 @@ extension Planner {
     conditions = filters
     flatten(node, &leaves, &conditions, isDeep: isDeep)
     for index in leaves.indices { leaves[index].slots = leaves[index].plan.slots }
-    let all = leaves.reduce(into: Set<FrameSlot>()) { $0.formUnion($1.slots) }
+    let all = leaves.reduce(into: SlotSet()) { $0.formUnion($1.slots) }
     for index in leaves.indices {
       let free = binder.freeSlots(of: BoundQuery(plan: leaves[index].plan, columns: []))
       leaves[index].reads = free.intersection(all).subtracting(leaves[index].slots)
@@ -141,7 +141,7 @@ extension Planner {
   }
 
   /// `a LEFT JOIN b ON a.x = b.y WHERE b.y IS NULL` asks for the rows of a that have no partner.
-  private func dropMissing(_ leaf: inout JoinLeaf, _ conditions: inout [TypedExpression], _ needed: Set<FrameSlot>) {
+  private func dropMissing(_ leaf: inout JoinLeaf, _ conditions: inout [TypedExpression], _ needed: SlotSet) {
     guard needed.isDisjoint(with: leaf.slots) else { return }
     let rest = conditions.filter { condition in
       guard case .isNull(let subject, false) = condition.node, let slot = subject.columnSlot, leaf.slots.contains(slot)
@@ -154,7 +154,7 @@ extension Planner {
   }
 
   /// `a LEFT JOIN b ON b.key = a.x` has each row of a once: where nothing else reads b, as with many views, it is not joined.
-  private func dropUnread(_ leaves: inout [JoinLeaf], _ needed: Set<FrameSlot>) {
+  private func dropUnread(_ leaves: inout [JoinLeaf], _ needed: SlotSet) {
     for index in leaves.indices.reversed() where leaves[index].kind == .left {
       let leaf = leaves[index]
       guard needed.isDisjoint(with: leaf.slots), hasOnePartner(leaf),
@@ -190,7 +190,7 @@ extension Planner {
   }
 
   /// What `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` says of one relation alone: it is tested there already.
-  func impliedPart(_ condition: TypedExpression, _ relation: Set<FrameSlot>) -> TypedExpression? {
+  func impliedPart(_ condition: TypedExpression, _ relation: SlotSet) -> TypedExpression? {
     guard case .or(let arms) = condition.node, !condition.hasSubplan, !condition.callsVolatile else { return nil }
     let used = slots(condition)
     guard !used.isDisjoint(with: relation), !used.isSubset(of: relation) else { return nil }
@@ -210,8 +210,8 @@ extension Planner {
 
   /// Joins two sides that are both read as a whole: by a hash table over one of them, or every row with every other.
   func joinedAsWhole(
-    _ kind: JoinKind, _ left: PlanNode, _ leftSlots: Set<FrameSlot>, _ right: PlanNode, _ rightSlots: Set<FrameSlot>,
-    _ conditions: [TypedExpression], rows: Double, needed: Set<FrameSlot>
+    _ kind: JoinKind, _ left: PlanNode, _ leftSlots: SlotSet, _ right: PlanNode, _ rightSlots: SlotSet,
+    _ conditions: [TypedExpression], rows: Double, needed: SlotSet
   ) -> PlanNode {
     var keys: [HashKey] = []
     var others: [TypedExpression] = []
@@ -267,7 +267,7 @@ extension Planner {
 
   /// `left side = right side`, as a key for hashing.
   func hashKey(
-    _ condition: TypedExpression, _ leftSlots: Set<FrameSlot>, _ rightSlots: Set<FrameSlot>
+    _ condition: TypedExpression, _ leftSlots: SlotSet, _ rightSlots: SlotSet
   ) -> HashKey? {
     guard let (comparison, a, b) = condition.comparison, comparison == .equal,
       let left = ValueOrder(a.type.id), let right = ValueOrder(b.type.id), left == right
@@ -291,7 +291,7 @@ extension Planner {
   // MARK: Full joins
 
   private func full(
-    _ left: LogicalPlan, _ right: LogicalPlan, _ condition: TypedExpression?, needed: Set<FrameSlot>,
+    _ left: LogicalPlan, _ right: LogicalPlan, _ condition: TypedExpression?, needed: SlotSet,
     filters: [TypedExpression]
   ) -> PlanNode {
     // Both sides are padded with nulls: nothing can be tested below.

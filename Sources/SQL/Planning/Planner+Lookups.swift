@@ -6,7 +6,7 @@ internal import Values
 extension Planner {
   /// The right side as a scan whose bounds come from the left row; nil if no index helps.
   func lookup(
-    _ right: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression]
+    _ right: LogicalPlan, needed: SlotSet, filters: [TypedExpression]
   ) -> PlanNode? {
     switch right {
     case .scan(var scan):
@@ -65,8 +65,7 @@ extension Planner {
     case .scan(let plan):
       guard node.hasBounds else { return false }
       // Bounds that do not depend on the left row would make it read the same rows again and again.
-      let own = Set(
-        plan.scan.table.columns.indices.map { plan.scan.base + $0 } + (plan.scan.keySlot.map { [$0] } ?? []))
+      let own = plan.scan.slots
       return plan.path.conditions.contains { !slots($0).isSubset(of: own) }
     case .system(let scan): return scan.keys.contains { !slots($0.value).isEmpty }
     case .members(let members): return members.parts.allSatisfy { isLookup($0.plan) }
@@ -80,7 +79,7 @@ extension Planner {
   /// can. Nil where that spares little.
   ///
   /// - Parameter whole: what reading all of it costs.
-  func lookup(derived right: LogicalPlan, whole: Double, needed: Set<FrameSlot>, filters: [TypedExpression])
+  func lookup(derived right: LogicalPlan, whole: Double, needed: SlotSet, filters: [TypedExpression])
     -> PlanNode?
   {
     // It is planned again for each way to reach it, and so is what lies within.

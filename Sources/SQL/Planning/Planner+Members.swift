@@ -6,7 +6,7 @@ internal import Values
 extension Planner {
   /// A scan of a table whose rows lie in others.
   func members(
-    of scan: TableScan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+    of scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let conditions = ordered(filters)
     var plan = MembersPlan()
@@ -57,7 +57,7 @@ extension Planner {
 
   /// The scan of one member, whose rows come out as rows of the named table.
   private func member(
-    _ table: TableDescriptor, of scan: TableScan, needed: Set<FrameSlot>, filters: [TypedExpression],
+    _ table: TableDescriptor, of scan: TableScan, needed: SlotSet, filters: [TypedExpression],
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     var own = scan
@@ -106,14 +106,14 @@ extension Planner {
       }
       parts.append(own)
     }
-    let own = Set(scan.table.columns.indices.map { scan.base + $0 } + (scan.keySlot.map { [$0] } ?? []))
+    let own = scan.slots
     let keys = KeyConditions.find(conditions.map(\.withoutRelabelledOperands), own: own) { self.slots($0) }
     var path = AccessPath()
     path.keyColumns = map.columns
     _ = addBounds(parts, scan, conditions, keys, to: &path)
     guard !path.equal.isEmpty || path.lower != nil || path.upper != nil else { return nil }
     if map.strategy == .hash, path.equal.count < parts.count { return nil }
-    let others = path.conditions.reduce(into: Set<FrameSlot>()) { $0.formUnion(slots($1)) }.subtracting(own)
+    let others = path.conditions.reduce(into: SlotSet()) { $0.formUnion(slots($1)) }.subtracting(own)
     return PartitionPruning(map: map, path: path, isInitial: others.isEmpty)
   }
 

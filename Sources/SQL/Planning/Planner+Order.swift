@@ -56,7 +56,7 @@ extension Planner {
   /// Puts together parts that write the same slots, in the order `wanted`; nil if none of them has anything of that order.
   ///
   /// - Parameter follows: the parts follow each other in that order, and need not be merged.
-  func merged(_ members: MembersPlan, _ wanted: [SortKey], saved: Set<FrameSlot>, follows: Bool) -> PlanNode? {
+  func merged(_ members: MembersPlan, _ wanted: [SortKey], saved: SlotSet, follows: Bool) -> PlanNode? {
     guard members.parts.contains(where: { Planner.shared($0.plan.order, wanted) > 0 }) else { return nil }
     var members = members
     for (place, part) in members.parts.enumerated() where !Planner.satisfies(part.plan.order, wanted) {

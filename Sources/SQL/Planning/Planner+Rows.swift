@@ -5,7 +5,7 @@ extension Planner {
   // MARK: Sort and limit
 
   func sort(
-    _ input: LogicalPlan, _ keys: [SortKey], needed: Set<FrameSlot>, filters: [TypedExpression], limit: Double?
+    _ input: LogicalPlan, _ keys: [SortKey], needed: SlotSet, filters: [TypedExpression], limit: Double?
   ) -> PlanNode {
     let inner = needed.union(slots(keys.map(\.expression)))
     let child = plan(input, needed: inner, filters: filters, wanted: keys, limit: limit)
@@ -15,7 +15,7 @@ extension Planner {
 
   /// Sorts what `child` gives. Where that is in the order of the first keys, only rows that are equal in those are sorted
   /// together.
-  func sorted(_ child: PlanNode, _ keys: [SortKey], saved: Set<FrameSlot>) -> PlanNode {
+  func sorted(_ child: PlanNode, _ keys: [SortKey], saved: SlotSet) -> PlanNode {
     let rows = max(child.rows, 2)
     let presorted = Planner.shared(child.order, keys)
     if presorted > 0 {
@@ -35,7 +35,7 @@ extension Planner {
 
   func limit(
     _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, _ ties: [SortKey]?,
-    needed: Set<FrameSlot>
+    needed: SlotSet
   ) -> PlanNode {
     let (count, offset) = (count.map { folded(withValues($0)) }, offset.map { folded(withValues($0)) })
     var expected: Double?
@@ -72,7 +72,7 @@ extension Planner {
 
   /// A late page of one table along an index: what OFFSET passes over are entries, and only the page's rows are fetched.
   private func page(
-    _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, needed: Set<FrameSlot>, limit: Double?
+    _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, needed: SlotSet, limit: Double?
   ) -> PlanNode? {
     guard case .int(let skipped)? = offset?.constantValue, skipped >= 100, count != nil, let limit,
       case .sort(let below, _) = input, let table = below.scannedTable,
@@ -95,19 +95,19 @@ extension Planner {
   // MARK: Grouping
 
   func aggregate(
-    _ aggregate: AggregateNode, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+    _ aggregate: AggregateNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     var node = aggregate
     // Aggregates that nobody reads are not computed.
     let used = needed.union(slots(filters))
     node.aggregates = aggregate.aggregates.filter { used.contains($0.slot) }
-    let keySlots = Set(node.keys.filter { $0.expression.columnSlot == $0.slot }.map(\.slot))
+    let keySlots = SlotSet(node.keys.filter { $0.expression.columnSlot == $0.slot }.map(\.slot))
     let canPush = node.sets.count == 1 && !node.keys.isEmpty
     let input = node.input.slots
-    let own = Set(node.aggregates.map(\.slot) + node.groupings.map(\.slot))
+    let own = SlotSet(node.aggregates.map(\.slot) + node.groupings.map(\.slot))
     let (below, above) = split(filters) { used in
       canPush && used.isDisjoint(with: own)
-        && used.intersection(Set(aggregate.keys.map(\.slot)).union(input)).isSubset(of: keySlots) && !used.isEmpty
+        && used.intersection(SlotSet(aggregate.keys.map(\.slot)).union(input)).isSubset(of: keySlots) && !used.isEmpty
     }
     var inner = slots(node.keys.map(\.expression))
     for item in node.aggregates {
@@ -146,7 +146,7 @@ extension Planner {
   /// The plan of an input whose rows are put together by `keys`. Where only the first groups of an order are wanted, one that
   /// gives them in that order need not be read to its end.
   private func grouped(
-    _ input: LogicalPlan, _ keys: [TypedExpression], needed: Set<FrameSlot>, filters: [TypedExpression],
+    _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let plain = plan(input, needed: needed, filters: filters)
@@ -186,7 +186,7 @@ extension Planner {
 
   /// min(x), max(x) or both alone, where indexes give the rows in x's order: each is of the first row that has an x.
   private func extrema(
-    _ node: AggregateNode, _ inner: Set<FrameSlot>, filters: [TypedExpression]
+    _ node: AggregateNode, _ inner: SlotSet, filters: [TypedExpression]
   ) -> PlanNode? {
     guard node.keys.isEmpty, node.sets.count == 1, node.groupings.isEmpty, node.input.isOneTable,
       1...4 ~= node.aggregates.count
@@ -207,7 +207,7 @@ extension Planner {
     return result.map { filtered($0, filters) }
   }
 
-  private func extremum(_ node: AggregateNode, _ inner: Set<FrameSlot>) -> PlanNode? {
+  private func extremum(_ node: AggregateNode, _ inner: SlotSet) -> PlanNode? {
     let call = node.aggregates[0].call
     guard call.function.kind == .minimum || call.function.kind == .maximum, !call.isDistinct, call.filter == nil,
       call.arguments.count == 1, !call.arguments[0].callsVolatile, !call.arguments[0].hasSubplan
@@ -229,14 +229,14 @@ extension Planner {
   }
 
   func window(
-    _ window: WindowNode, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+    _ window: WindowNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     var node = window
-    let own = Set(window.items.map(\.slot))
+    let own = SlotSet(window.items.map(\.slot))
     guard !own.isDisjoint(with: needed.union(slots(filters))) || !LogicalPlan.window(window).isRepeatable else {
       return plan(window.input, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
-    let partition = Set(window.partition.compactMap(\.columnSlot))
+    let partition = SlotSet(window.partition.compactMap(\.columnSlot))
     let (below, above) = split(filters) { used in
       used.isDisjoint(with: own) && used.intersection(window.input.slots).isSubset(of: partition)
         && !partition.isEmpty
@@ -268,7 +268,7 @@ extension Planner {
   /// `row_number() OVER (ORDER BY …) <= 10` is a limit: the number of the last row that the filters may let through.
   private func lastNumber(of window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
     guard window.partition.isEmpty, window.onlyCounts else { return nil }
-    let numbers = Set(window.items.filter { $0.counting == .rowNumber }.map(\.slot))
+    let numbers = SlotSet(window.items.filter { $0.counting == .rowNumber }.map(\.slot))
     let ends = KeyConditions.find(filters, own: numbers) { self.slots($0) }.compactMap { condition -> Int64? in
       guard condition.subject.isColumn, case .int(let last)? = condition.end(isLower: false)?.constantValue else {
         return nil
@@ -279,10 +279,10 @@ extension Planner {
   }
 
   func distinct(
-    _ input: LogicalPlan, _ keys: [TypedExpression], needed: Set<FrameSlot>, filters: [TypedExpression],
+    _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
-    let keySlots = Set(keys.compactMap(\.columnSlot))
+    let keySlots = SlotSet(keys.compactMap(\.columnSlot))
     let inputSlots = input.slots
     let (below, above) = split(filters) { $0.intersection(inputSlots).isSubset(of: keySlots) }
     let inner = needed.union(slots(keys)).union(slots(above))
@@ -299,7 +299,7 @@ extension Planner {
 
   // MARK: Set operations
 
-  func setOperation(_ operation: SetOperationNode, needed: Set<FrameSlot>, filters: [TypedExpression]) -> PlanNode {
+  func setOperation(_ operation: SetOperationNode, needed: SlotSet, filters: [TypedExpression]) -> PlanNode {
     if operation.kind == .union {
       let parts = parts(of: operation)
       let isMovable = !parts.contains { $0.columns.contains(where: \.callsVolatile) }
@@ -328,7 +328,7 @@ extension Planner {
     }
     // Rows that are equal pass a comparison alike, so each side may leave out those that do not.
     let shared = filters.filter {
-      $0.comparison.map { $1.isColumn && slots($2).isDisjoint(with: operation.slots) && !$2.callsVolatile } ?? false
+      $0.comparison.map { $1.isColumn && slots($2).isDisjoint(with: SlotSet(operation.slots)) && !$2.callsVolatile } ?? false
     }
     func side(_ rows: LogicalPlan, _ columns: [TypedExpression]) -> PlanNode {
       let map = Dictionary(zip(operation.slots, columns), uniquingKeysWith: { a, _ in a })
@@ -348,7 +348,7 @@ extension Planner {
 
   /// The first rows of a UNION ALL in an order that its parts have; nil where they have none, or sorting costs less.
   func merged(
-    _ operation: SetOperationNode, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey],
+    _ operation: SetOperationNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey],
     limit: Double?,
     otherwise plain: PlanNode
   ) -> PlanNode? {
@@ -356,7 +356,7 @@ extension Planner {
     guard operation.kind == .union, operation.all, let limit, !wanted.isEmpty, case let parts = parts(of: operation),
       parts.allSatisfy({ $0.plan.isTablesAlone && !$0.columns.contains(where: \.callsVolatile) })
     else { return nil }
-    let saved = needed.union(slots(wanted.map(\.expression))).intersection(operation.slots)
+    let saved = needed.union(slots(wanted.map(\.expression))).intersection(SlotSet(operation.slots))
     var members = MembersPlan()
     for part in parts {
       let rows = LogicalPlan.project(part.plan, zip(operation.slots, part.columns).map { ($0, $1) })

@@ -3,7 +3,7 @@ internal import Values
 extension Planner {
   /// The cheapest way to read a table under `filters`: as a whole, along one index, or by an index for each arm of an OR.
   func read(
-    _ scan: TableScan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+    _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
     let isInOrder = limit != nil && !wanted.isEmpty && Planner.satisfies(one.order, wanted)
@@ -12,7 +12,7 @@ extension Planner {
   }
 
   /// `a = 1 OR b = 2`: the rows of the first arm, then those of the second that are not in the first.
-  private func byArms(_ scan: TableScan, _ needed: Set<FrameSlot>, _ filters: [TypedExpression]) -> PlanNode? {
+  private func byArms(_ scan: TableScan, _ needed: SlotSet, _ filters: [TypedExpression]) -> PlanNode? {
     conditions: for (index, condition) in filters.enumerated() {
       guard case .or(let arms) = condition.node, arms.count <= 8, !condition.hasSubplan, !condition.callsVolatile else {
         continue
@@ -38,7 +38,7 @@ extension Planner {
 
   /// Whether an index, or the table's own order, may have the rows together that satisfy the conditions.
   private func mayHaveBounds(_ scan: TableScan, _ filters: [TypedExpression]) -> Bool {
-    let own = Set(scan.table.columns.indices.map { scan.base + $0 })
+    let own = SlotSet(scan.columnSlots)
     let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
     return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
@@ -51,7 +51,7 @@ extension Planner {
 
   /// The cheapest way to read a table under `filters` in one go.
   func scan(
-    _ scan: TableScan, needed: Set<FrameSlot>, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+    _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     if (scan.guards + filters).contains(where: \.isNeverTrue) {
       return PlanNode(.empty, rows: 0, cost: 0)
@@ -60,23 +60,25 @@ extension Planner {
       return members(of: scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
     let conditions = scan.guards.filter { $0.constantValue != .bool(true) } + ordered(filters)
-    let own = Set(scan.table.columns.indices.map { scan.base + $0 } + (scan.keySlot.map { [$0] } ?? []))
+    let own = scan.slots
     let keys = KeyConditions.find(conditions.map(\.withoutRelabelledOperands), own: own) { self.slots($0) }
     let total = rows(scan.table)
-    let paths = ([nil] + scan.table.secondaryIndexes.map(Optional.some)).compactMap {
-      path(scan, $0, conditions, keys, needed, own)
+    var paths: [Candidate] = []
+    if let whole = path(scan, nil, conditions, keys, needed, own) { paths.append(whole) }
+    let indexes = scan.table.secondaryIndexes
+    for place in indexes.indices where mayHelp(indexes[place], scan, keys, wanted.first) {
+      if let found = path(scan, indexes[place], conditions, keys, needed, own) { paths.append(found) }
     }
     let isOne = paths.contains { $0.path.isPoint }
     let resulting = isOne ? min(total, 1) : max(total * fraction(conditions, of: scan), total < 1 ? total : 0.001)
-    var best: (node: PlanNode, weight: Double)?
-    for candidate in paths {
+    var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double)?
+    for place in paths.indices {
       for reverse in [false, true] where !reverse || !wanted.isEmpty {
-        var path = candidate.path
-        path.reverse = reverse
-        let order = self.order(of: scan, path, wanted: wanted)
+        paths[place].path.reverse = reverse
+        let order = wanted.isEmpty ? [] : self.order(of: scan, paths[place].path, wanted: wanted)
         let shared = Planner.shared(order, wanted)
         if reverse && shared == 0 { continue }
-        var weight = candidate.weight
+        var weight = paths[place].weight
         if !wanted.isEmpty {
           // Rows that are equal in the keys that are in order are sorted together.
           var group = shared == 0 ? resulting : 1
@@ -93,22 +95,37 @@ extension Planner {
           weight *= max(limit, 1) / resulting
         }
         if let best, best.weight <= weight { continue }
-        let plan = scanPlan(scan, path, candidate.filter, needed: needed)
-        best = (PlanNode(.scan(plan), rows: resulting, cost: candidate.cost, order: order), weight)
+        best = (place, reverse, order, weight)
       }
     }
-    return best!.node
+    var chosen = paths.remove(at: best!.place)
+    chosen.path.reverse = best!.reverse
+    return PlanNode(
+      .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting, cost: chosen.cost,
+      order: wanted.isEmpty ? order(of: scan, chosen.path, wanted: []) : best!.order)
   }
 
-  func scanPlan(_ scan: TableScan, _ path: AccessPath, _ filter: TypedExpression?, needed: Set<FrameSlot>) -> ScanPlan {
-    let conditions = filter?.conjuncts ?? []
-    let early = conditions.filter { isOfEntry($0, scan, path) }
-    let late = TypedExpression.conjunction(conditions.filter { !isOfEntry($0, scan, path) })
-    let filterPlaces = places(late.map { slots($0) } ?? [], scan)
-    let others = places(needed, scan).filter { !filterPlaces.contains($0) }
+  /// A way to read a table, what is left to be tested, and its cost: as it is, and for comparing it with others.
+  typealias Candidate = (path: AccessPath, filter: TypedExpression?, cost: Double, weight: Double)
+
+  /// Whether an index is worth an estimate. One that neither bounds nor orders the rows is slower to read than the table.
+  private func mayHelp(_ index: IndexDescriptor, _ scan: TableScan, _ keys: [KeyCondition], _ wanted: SortKey?) -> Bool {
+    guard index.predicate == nil, !index.hasItems, let column = index.keys.first?.column else { return true }
+    let slot = scan.base + column - 1
+    return wanted?.expression.columnSlot == slot || keys.contains { $0.subject.withoutRelabel.columnSlot == slot }
+  }
+
+  func scanPlan(_ scan: TableScan, _ path: AccessPath, _ filter: TypedExpression?, needed: SlotSet) -> ScanPlan {
+    var early: [TypedExpression] = []
+    var late: [TypedExpression] = []
+    for condition in filter?.conjuncts ?? [] {
+      if isOfEntry(condition, scan, path) { early.append(condition) } else { late.append(condition) }
+    }
+    let tested = slots(late)
     return ScanPlan(
-      scan: scan, path: path, entryFilter: TypedExpression.conjunction(early), filter: late, filterPlaces: filterPlaces,
-      otherPlaces: others)
+      scan: scan, path: path, entryFilter: TypedExpression.conjunction(early),
+      filter: TypedExpression.conjunction(late), filterPlaces: places(tested, scan),
+      otherPlaces: places(needed.subtracting(tested), scan))
   }
 
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
@@ -118,39 +135,38 @@ extension Planner {
       return false
     }
     return !condition.contains { !$0.isLeakproofStep }
-      && isCovered(slots(condition).filter { scan.table.columns.indices.contains($0 - scan.base) }, index, scan)
+      && isCovered(slots(condition).intersection(SlotSet(scan.columnSlots)), index, scan)
   }
 
-  private func places(_ slots: Set<FrameSlot>, _ scan: TableScan) -> [Int] {
-    slots.compactMap { slot in
-      let place = slot - scan.base
-      return scan.table.columns.indices.contains(place) && !scan.table.columns[place].isDropped ? place : nil
-    }.sorted()
+  private func places(_ slots: SlotSet, _ scan: TableScan) -> [Int] {
+    guard !slots.isEmpty else { return [] }
+    var places = scan.table.livePlaces
+    places.removeAll { !slots.contains(scan.base + $0) }
+    return places
   }
 
   /// What `index` (nil: the table itself) can do for the conditions; nil if it cannot be used at all.
   private func path(
     _ scan: TableScan, _ index: IndexDescriptor?, _ conditions: [TypedExpression], _ keys: [KeyCondition],
-    _ needed: Set<FrameSlot>, _ own: Set<FrameSlot>
-  ) -> (path: AccessPath, filter: TypedExpression?, cost: Double, weight: Double)? {
+    _ needed: SlotSet, _ own: SlotSet
+  ) -> Candidate? {
     if let index, index.hasItems { return itemPath(scan, index, conditions, own) }
     let table = scan.table
-    let definition = index ?? table.primaryIndex
     guard let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index)
     let indexKeys = boundedKeys(table, index)
     path.keyColumns = indexKeys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
     let (used, combinations) = addBounds(indexKeys, scan, conditions, keys, to: &path)
-    if path.equal.count == indexKeys.count, let definition, definition.refusesDuplicates {
+    if path.equal.count == indexKeys.count, index?.refusesDuplicates ?? table.primaryIndex?.refusesDuplicates ?? false {
       path.isPoint = path.equal.allSatisfy(\.isSingle)
       path.isKeyList = index == nil && !path.isPoint
     }
     var rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
     rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
     let filter = TypedExpression.conjunction(rest)
-    if index != nil {
+    if let index {
       let all = needed.union(filter.map { slots($0) } ?? []).intersection(own)
-      path.isIndexOnly = scan.keySlot == nil && isCovered(all, definition!, scan)
+      path.isIndexOnly = scan.keySlot == nil && isCovered(all, index, scan)
     }
     let fraction =
       path.isPoint
@@ -184,11 +200,16 @@ extension Planner {
   func addBounds(
     _ indexKeys: [IndexKey], _ scan: TableScan, _ conditions: [TypedExpression], _ keys: [KeyCondition],
     to path: inout AccessPath
-  ) -> (used: Set<Int>, combinations: Int) {
-    var used: Set<Int> = []
+  ) -> (used: [Int], combinations: Int) {
+    var used: [Int] = []
     var combinations = 1
     // A condition may bound several columns.
-    var told: Set<Int> = []
+    var told: [Int] = []
+    func tell(_ conjunct: Int) {
+      guard !told.contains(conjunct) else { return }
+      told.append(conjunct)
+      path.conditions.append(conditions[conjunct])
+    }
     for (place, key) in indexKeys.enumerated() {
       let matching = keys.filter { isSubject($0.subject, key, scan) }
       // The first list takes no more room than it has in the statement; with others it is multiplied.
@@ -196,8 +217,8 @@ extension Planner {
       if let equality = equalities.min(by: { $0.count < $1.count }), let bound = equality.bound {
         path.equal.append(bound)
         combinations *= equality.count
-        if equality.isExact { used.insert(equality.conjunct) }
-        if told.insert(equality.conjunct).inserted { path.conditions.append(conditions[equality.conjunct]) }
+        if equality.isExact { used.append(equality.conjunct) }
+        tell(equality.conjunct)
         continue
       }
       /// As far as the key's next columns are those of a compared row, and run the same way.
@@ -213,10 +234,10 @@ extension Planner {
         switch condition.kind {
         case .lower(let bound) where path.lower == nil:
           path.lower = shortened(bound, condition)
-          if condition.isExact { used.insert(condition.conjunct) }
+          if condition.isExact { used.append(condition.conjunct) }
         case .upper(let bound) where path.upper == nil:
           path.upper = shortened(bound, condition)
-          if condition.isExact { used.insert(condition.conjunct) }
+          if condition.isExact { used.append(condition.conjunct) }
         case .prefix(let lower, let upper) where path.lower == nil && path.upper == nil:
           path.lower = lower
           path.upper = upper
@@ -227,7 +248,7 @@ extension Planner {
           path.overlapped = value
         default: continue
         }
-        if told.insert(condition.conjunct).inserted { path.conditions.append(conditions[condition.conjunct]) }
+        tell(condition.conjunct)
       }
       break
     }
@@ -251,17 +272,12 @@ extension Planner {
   }
 
   /// Whether an index's entry holds all of `slots`: its own columns and the row's key, where keys can be decoded.
-  private func isCovered(_ slots: Set<FrameSlot>, _ index: IndexDescriptor, _ scan: TableScan) -> Bool {
-    var held: Set<Int> = []
-    for key in index.keys where KeyColumn(key.type).isDecodable {
-      if let column = key.column { held.insert(column - 1) }
+  private func isCovered(_ slots: SlotSet, _ index: IndexDescriptor, _ scan: TableScan) -> Bool {
+    slots.allSatisfy { slot in
+      func holds(_ key: IndexKey) -> Bool { key.column == slot - scan.base + 1 && KeyColumn(key.type).isDecodable }
+      return index.keys.contains(where: holds) || scan.table.primaryIndex?.keys.contains(where: holds) == true
     }
-    for key in scan.table.primaryIndex?.keys ?? [] where KeyColumn(key.type).isDecodable {
-      if let column = key.column { held.insert(column - 1) }
-    }
-    return slots.allSatisfy { held.contains($0 - scan.base) }
   }
-
 }
 
 extension KeyBound {

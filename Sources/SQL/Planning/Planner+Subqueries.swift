@@ -5,7 +5,7 @@ internal import Values
 extension Planner {
   /// WHERE: subqueries that only ask for existence become joins, what reads no row is asked once, everything else goes down.
   func filter(
-    _ input: LogicalPlan, _ condition: TypedExpression, needed: Set<FrameSlot>, filters: [TypedExpression],
+    _ input: LogicalPlan, _ condition: TypedExpression, needed: SlotSet, filters: [TypedExpression],
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let (tree, plain) = withoutExistence(input, condition)
@@ -74,7 +74,7 @@ extension Planner {
       rows.isTablesAlone, rows.isRepeatable, let (inner, pulled) = pullUp(rows),
       binder.freeSlots(of: BoundQuery(plan: inner, columns: [])).isEmpty
     else { return nil }
-    let keys = pulled.compactMap { hashKey($0, Set(subquery.outer), inner.slots) }
+    let keys = pulled.compactMap { hashKey($0, SlotSet(subquery.outer), inner.slots) }
     guard keys.count == pulled.count, !keys.isEmpty else { return nil }
     let whole = plan(inner, needed: slots(keys.map(\.build)))
     let cost = whole.cost + whole.rows * Cost.hashBuild

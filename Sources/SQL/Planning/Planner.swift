@@ -18,6 +18,8 @@ final class Planner {
   let statistics: StatisticsStore
   /// The samples of tables that were asked for, by table and by where its columns begin.
   private var samples: [ObjectID: [FrameSlot: SampledTable?]] = [:]
+  /// What the store has said, which all sessions ask.
+  private var found: [ObjectID: TableStatistics] = [:]
   /// Row counts asked for already.
   private var counts: [ObjectID: Double] = [:]
   /// Where the rows lie that it has counted.
@@ -66,6 +68,13 @@ final class Planner {
     static let pair = 2.5
   }
 
+  private func known(_ table: TableDescriptor) -> TableStatistics? {
+    if let known = found[table.storage] { return known }
+    let known = statistics.find(table.storage)
+    found[table.storage] = known
+    return known
+  }
+
   func rows(_ table: TableDescriptor) -> Double {
     if let known = counts[table.id] { return known }
     if table.isPartitioned {
@@ -74,7 +83,7 @@ final class Planner {
       return max(count, 1)
     }
     counted.insert(table.storage)
-    let count = statistics.find(table.storage)?.rows ?? rowCount(table)
+    let count = known(table)?.rows ?? rowCount(table)
     counts[table.id] = max(count, 1)
     return max(count, 1)
   }
@@ -83,19 +92,19 @@ final class Planner {
   func memberSlots(_ table: TableDescriptor, of scan: TableScan) -> FrameSlot {
     if let known = memberBases[scan.base]?[table.id] { return known }
     let base = binder.newSlots(table.columns.map(\.type))
-    for column in table.live { binder.slotNames[base + column.place] = "\(scan.alias).\(column.name)" }
+    for column in table.live { binder.slotNames[base + column.place] = (scan.alias, column.name) }
     memberBases[scan.base, default: [:]][table.id] = base
     return base
   }
 
   /// The slots that an expression reads, its subqueries' outer ones included.
-  func slots(_ expression: TypedExpression) -> Set<FrameSlot> {
-    var used: Set<FrameSlot> = []
+  func slots(_ expression: TypedExpression) -> SlotSet {
+    var used: SlotSet = []
     binder.collectSlots(expression, &used)
     _ = mustStop(after: 4 + used.count)
     return used
   }
-  func slots(_ expressions: [TypedExpression]) -> Set<FrameSlot> {
+  func slots(_ expressions: [TypedExpression]) -> SlotSet {
     expressions.reduce(into: []) { binder.collectSlots($1, &$0) }
   }
 
@@ -154,7 +163,7 @@ final class Planner {
   }
 
   private func planned(_ modification: BoundModification) -> PlannedModification {
-    var needed: Set<FrameSlot> = [modification.keySlot]
+    var needed: SlotSet = [modification.keySlot]
     var setPlaces: Set<Int> = []
     switch modification.kind {
     case .insert(let insert): needed.formUnion(slots(insert.values))
@@ -248,7 +257,7 @@ final class Planner {
   ///   - wanted: an order that would be welcome.
   ///   - limit: how many rows will be taken, if that is known.
   func plan(
-    _ node: LogicalPlan, needed: Set<FrameSlot>, filters: [TypedExpression] = [], wanted: [SortKey] = [],
+    _ node: LogicalPlan, needed: SlotSet, filters: [TypedExpression] = [], wanted: [SortKey] = [],
     limit: Double? = nil
   ) -> PlanNode {
     if isTooDeep || StackGuard.isLow {
@@ -283,7 +292,7 @@ final class Planner {
     case .project(let input, let items):
       return project(input, items, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .projectSet(let input, let function):
-      let own = Set(function.slots)
+      let own = SlotSet(function.slots)
       let (below, above) = split(filters) { $0.isDisjoint(with: own) }
       let child = plan(
         input, needed: needed.union(slots(function.expressions)).union(slots(above)), filters: below)
@@ -329,7 +338,7 @@ final class Planner {
 
   /// The predicates of which `isBelow` holds for their slots, and the others.
   func split(
-    _ filters: [TypedExpression], _ isBelow: (Set<FrameSlot>) -> Bool
+    _ filters: [TypedExpression], _ isBelow: (SlotSet) -> Bool
   ) -> (below: [TypedExpression], above: [TypedExpression]) {
     var below: [TypedExpression] = []
     var above: [TypedExpression] = []
@@ -348,6 +357,7 @@ final class Planner {
 
   /// Cheap tests first; true ones not at all.
   func ordered(_ filters: [TypedExpression]) -> [TypedExpression] {
+    guard filters.contains(where: { $0.constantValue != nil || $0.hasSubplan }) else { return filters }
     let kept = filters.filter { $0.constantValue != .bool(true) }
     return kept.filter { !$0.hasSubplan } + kept.filter(\.hasSubplan)
   }
@@ -382,14 +392,15 @@ final class Planner {
   }
 
   private func project(
-    _ input: LogicalPlan, _ items: [(slot: FrameSlot, expression: TypedExpression)], needed: Set<FrameSlot>,
+    _ input: LogicalPlan, _ items: [(slot: FrameSlot, expression: TypedExpression)], needed: SlotSet,
     filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
+    let computed = SlotSet(own.keys)
     var below: [TypedExpression] = []
     var above: [TypedExpression] = []
     for filter in filters {
-      let used = slots(filter).intersection(own.keys)
+      let used = slots(filter).intersection(computed)
       if used.isEmpty {
         below.append(filter)
       } else if canReplace(own.keys, in: filter), used.allSatisfy({ isMovable(own[$0]!) }) {
@@ -401,8 +412,8 @@ final class Planner {
     let kept = items.filter {
       needed.contains($0.slot) || slots(above).contains($0.slot) || $0.expression.callsVolatile
     }
-    let inner = needed.union(slots(kept.map(\.expression))).union(slots(above)).subtracting(own.keys)
-    let isOwn = wanted.contains { !slots($0.expression).isDisjoint(with: own.keys) }
+    let inner = needed.union(slots(kept.map(\.expression))).union(slots(above)).subtracting(computed)
+    let isOwn = wanted.contains { !slots($0.expression).isDisjoint(with: computed) }
     let order = isOwn ? self.order(wanted, below: own) : wanted
     var child = plan(input, needed: inner, filters: below, wanted: order, limit: limit)
     // Above, the order is known by what is computed here.
@@ -419,7 +430,7 @@ final class Planner {
   private func order(_ wanted: [SortKey], below own: [FrameSlot: TypedExpression]) -> [SortKey] {
     var order: [SortKey] = []
     for var key in wanted {
-      let used = slots(key.expression).intersection(own.keys)
+      let used = slots(key.expression).intersection(SlotSet(own.keys))
       guard canReplace(own.keys, in: key.expression), used.allSatisfy({ isMovable(own[$0]!) }) else { return [] }
       key.expression = substitute(key.expression, own)
       order.append(key)
@@ -468,20 +479,10 @@ final class Planner {
   /// The fraction of a table's rows that satisfy all of `conditions`: tried on its sample as far as that goes.
   func fraction(_ conditions: [TypedExpression], of scan: TableScan) -> Double {
     guard !conditions.isEmpty, let sample = sample(of: scan) else { return selectivity(together: conditions) }
-    var tried: [TypedExpression] = []
-    var rest: [TypedExpression] = []
-    var bits: [[UInt64]] = []
-    for condition in conditions {
-      if let found = sample.matches(condition) {
-        tried.append(condition)
-        bits.append(found)
-      } else {
-        rest.append(condition)
-      }
-    }
+    let (hits, tried, rest) = sample.hits(conditions)
     guard !tried.isEmpty else { return selectivity(together: rest) }
     return selectivity(together: rest)
-      * SampledTable.fraction(sample.count(bits), of: sample.count, formula: selectivity(together: tried))
+      * SampledTable.fraction(hits, of: sample.count, formula: selectivity(together: tried))
   }
 
   private func sample(of scan: TableScan) -> SampledTable? {
@@ -489,7 +490,7 @@ final class Planner {
     // Where there is nothing to order, a rough idea is enough: the statement may take less time than a look at all rows.
     let most = binder.scannedTables.count > 1 ? 1024 : 256
     let sample = SampledTable(
-      statistics.find(scan.table.storage), scan.table, at: scan.base, format: binder.resolver.format, most: most)
+      known(scan.table), scan.table, at: scan.base, format: binder.resolver.format, most: most)
     samples[scan.table.id, default: [:]][scan.base] = .some(sample)
     return sample
   }
@@ -562,23 +563,21 @@ final class Planner {
   func distinctValues(_ expression: TypedExpression) -> Double? {
     guard let slot = expression.withoutRelabel.columnSlot, let (table, place) = tableColumn(slot) else { return nil }
     let count = rows(table)
-    if let index = table.indexes.first(where: { $0.isUnique && $0.predicate == nil && $0.keys.count == 1 }),
-      index.keys[0].column == place + 1
-    {
-      return count
-    }
-    return statistics.find(table.storage)?.distinct(place)
+    return table.uniquePlaces.contains(place) ? count : known(table)?.distinct(place)
   }
 
   /// The table and place of a slot that is a table's column.
-  func tableColumn(_ slot: FrameSlot) -> (TableDescriptor, Int)? { scannedColumns[slot] }
-  private lazy var scannedColumns: [FrameSlot: (TableDescriptor, Int)] = {
-    var map: [FrameSlot: (TableDescriptor, Int)] = [:]
-    for (base, table) in binder.scannedTables {
-      for column in table.columns { map[base + column.place] = (table, column.place) }
+  func tableColumn(_ slot: FrameSlot) -> (TableDescriptor, Int)? {
+    var among = scannedTables.indices
+    while !among.isEmpty {
+      let middle = among.lowerBound + among.count / 2
+      let (base, table) = scannedTables[middle]
+      if table.columns.indices.contains(slot - base) { return (table, slot - base) }
+      among = slot < base ? among.lowerBound..<middle : middle + 1..<among.upperBound
     }
-    return map
-  }()
+    return nil
+  }
+  private lazy var scannedTables = binder.scannedTables.sorted { $0.base < $1.base }
 }
 
 extension TypedExpression {

@@ -111,7 +111,7 @@ extension Intrinsic.Comparison {
 
 extension TypedExpression {
   /// Whether the predicate is not true when all of `slots` are null.
-  func rejectsNulls(_ slots: Set<FrameSlot>) -> Bool {
+  func rejectsNulls(_ slots: SlotSet) -> Bool {
     func isNullThen(_ expression: TypedExpression) -> Bool {
       switch expression.node {
       case .column(let slot): return slots.contains(slot)

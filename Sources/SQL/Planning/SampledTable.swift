@@ -8,12 +8,24 @@ internal import Values
 
 /// The sample of one scanned table, with what was tried on it.
 final class SampledTable {
-  private let rows: ArraySlice<[UInt8]>
+  /// A predicate, and the rows that satisfy it among those that it was tried on.
+  private struct Trial {
+    let predicate: TypedExpression
+    /// Nil where the columns of the sample have answered for all rows.
+    var program: (test: CompiledExpression, decoder: RowDecoder)?
+    var tried = SampleRows.zero
+    var holds = SampleRows.zero
+  }
+
+  private let sample: RowSample
+  /// How many of its rows are looked at.
+  let count: Int
   private let table: TableDescriptor
   private let base: FrameSlot
-  private let values: ValueBuffer
-  private var context: EvaluationContext
-  private var tried: [(predicate: TypedExpression, bits: [UInt64])] = []
+  private let format: TextFormat
+  private lazy var values = ValueBuffer(base + table.columns.count)
+  private lazy var arena = Arena(initialBytes: 256)
+  private var trials: [Trial] = []
 
   /// Nil where there is no sample, or one too small to tell anything.
   ///
@@ -22,16 +34,12 @@ final class SampledTable {
     guard let statistics, !statistics.isStale, case let sample = statistics.sample, sample.rows.count >= 20 else {
       return nil
     }
-    rows = sample.rows.prefix(most)
+    self.sample = sample
+    count = min(sample.rows.count, most)
     self.table = table
     self.base = base
-    values = ValueBuffer(base + table.columns.count)
-    context = EvaluationContext(arena: Arena(initialBytes: 256), format: format)
-    context.format.now = EvaluationContext.clock()
-    context.statementTime = context.format.now
+    self.format = format
   }
-
-  var count: Int { rows.count }
 
   /// What a sample says of a table, of which `formula` says what it can without one. Few hits are weak evidence: a value that
   /// is in the sample once may be rare, and one that is not in it is not absent.
@@ -42,46 +50,104 @@ final class SampledTable {
     return formula < seen ? (formula * seen).squareRoot() : seen
   }
 
-  /// How many rows satisfy all of `bits`.
-  func count(_ bits: [[UInt64]]) -> Int {
-    var found = 0
-    for word in 0..<((rows.count + 63) / 64) {
-      found += bits.reduce(UInt64.max) { $0 & $1[word] }.nonzeroBitCount
+  /// How many rows satisfy all of the conditions that can be tried; those, and the others.
+  func hits(_ conditions: [TypedExpression]) -> (hits: Int, tried: [TypedExpression], rest: [TypedExpression]) {
+    var tried: [TypedExpression] = []
+    var rest: [TypedExpression] = []
+    var open: [Int] = []
+    var rows = SampleRows.zero
+    for word in 0..<(count + 63) / 64 { rows[word] = ~(.max << min(64, count - word * 64)) }
+    for condition in conditions {
+      guard let place = trial(of: condition) else {
+        rest.append(condition)
+        continue
+      }
+      tried.append(condition)
+      if trials[place].program == nil { rows &= trials[place].holds } else { open.append(place) }
     }
-    return found
+    // What must be computed is so only for the rows that are left.
+    for place in open {
+      run(&trials[place], on: rows)
+      rows &= trials[place].holds
+    }
+    return (rows.rowCount, tried, rest)
   }
 
-  /// A bit for each row that satisfies `predicate`; nil if it cannot be tried.
-  func matches(_ predicate: TypedExpression) -> [UInt64]? {
-    if let known = tried.first(where: { $0.predicate.isSame(as: predicate) }) { return known.bits }
-    guard canTry(predicate), let compiled = try? CompiledExpression(predicate, asCondition: true) else { return nil }
-    let places = predicate.columnsUsed.map { $0 - base }
-    let decoder = RowDecoder(table.layout, columns: places.sorted())
-    var bits = [UInt64](repeating: 0, count: (rows.count + 63) / 64)
-    for (index, row) in rows.enumerated() {
-      context.arena.reset()
-      // An error means that the statement may fail; until then it is a row like others that do not match.
-      let holds = unsafe row.withUnsafeBytes { bytes in
-        unsafe (try? decoder.decode(Bytes(bytes), into: values.base + base)) != nil
-          && (try? compiled.holds(values.frame, &context)) == true
-      }
-      if holds { bits[index >> 6] |= 1 << UInt64(index & 63) }
+  /// The place of the predicate's trial; nil if it cannot be tried.
+  private func trial(of predicate: TypedExpression) -> Int? {
+    guard canTry(predicate) else { return nil }
+    if let known = trials.firstIndex(where: { $0.predicate.isSame(as: predicate) }) { return known }
+    if let rows = byColumn(predicate) {
+      trials.append(Trial(predicate: predicate, holds: rows))
+    } else {
+      guard let test = try? CompiledExpression(predicate, asCondition: true) else { return nil }
+      let decoder = RowDecoder(table.layout, columns: predicate.columnsUsed.map { $0 - base }.sorted())
+      trials.append(Trial(predicate: predicate, program: (test, decoder)))
     }
-    tried.append((predicate, bits))
-    return bits
+    return trials.count - 1
+  }
+
+  private func run(_ trial: inout Trial, on rows: SampleRows) {
+    let untried = rows & ~trial.tried
+    guard untried != .zero, let (test, decoder) = trial.program else { return }
+    let (values, arena) = (values, arena)
+    var context = EvaluationContext(arena: arena, format: format)
+    context.format.now = EvaluationContext.clock()
+    context.statementTime = context.format.now
+    trial.tried |= untried
+    trial.holds |= SampleRows(first: count) { row in
+      guard untried[row >> 6] >> UInt64(row & 63) & 1 == 1 else { return false }
+      arena.reset()
+      // An error means that the statement may fail; until then it is a row like others that do not match.
+      return Bytes.with(sample.rows[row]) { bytes in
+        unsafe (try? decoder.decode(bytes, into: values.base + base)) != nil
+          && (try? test.holds(values.frame, &context)) == true
+      }
+    }
+  }
+
+  /// The rows that satisfy a comparison of a column with constants; nil for any other predicate.
+  private func byColumn(_ predicate: TypedExpression) -> SampleRows? {
+    if let (comparison, subject, other) = predicate.comparison {
+      guard let value = value(other, like: subject) else { return nil }
+      return column(subject)?.rows(comparison, value)
+    }
+    switch predicate.node {
+    case .column: return column(predicate)?.rows(.equal, Value(true))
+    case .not(let subject): return column(subject)?.rows(.equal, Value(false))
+    case .inList(let subject, let list, let function, false) where list.count <= 256:
+      guard function.comparison(subject.type.id, subject.type.id) == .equal else { return nil }
+      let values = list.compactMap { value($0, like: subject) }
+      return values.count == list.count ? column(subject)?.rows(among: values) : nil
+    default: return nil
+    }
+  }
+
+  /// Of a constant that is not null.
+  private func value(_ constant: TypedExpression, like subject: TypedExpression) -> Value? {
+    guard let datum = constant.constantValue, !datum.isNull, ValueOrder(constant.type.id) == ValueOrder(subject.type.id)
+    else { return nil }
+    return datum.value(in: arena)
+  }
+
+  private func column(_ subject: TypedExpression) -> SampleColumn? {
+    guard let slot = subject.withoutRelabel.columnSlot, let order = ValueOrder(subject.type.id),
+      order == ValueOrder(table.columns[slot - base].type.id)
+    else { return nil }
+    return sample.columns.column(slot - base, of: table, order, sample.rows)
   }
 
   private func canTry(_ predicate: TypedExpression) -> Bool {
-    let places = predicate.columnsUsed
-    guard !places.isEmpty, places.allSatisfy({ table.columns.indices.contains($0 - base) }) else { return false }
-    return !predicate.contains { part in
-      switch part.node {
-      case .parameter, .slot, .subplan, .aggregate, .window: true
-      case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
-        .quantified(_, _, let function, _):
-        function.routine != 0 || function.volatility == .volatile
-      default: false
+    predicate.contains(\.isColumn)
+      && !predicate.contains { part in
+        switch part.node {
+        case .column(let slot): !table.columns.indices.contains(slot - base)
+        case .parameter, .slot, .subplan, .aggregate, .window: true
+        case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
+          .quantified(_, _, let function, _):
+          function.routine != 0 || function.volatility == .volatile
+        default: false
+        }
       }
-    }
   }
 }

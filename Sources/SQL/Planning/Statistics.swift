@@ -49,10 +49,12 @@ package struct TableStatistics: Sendable, Hashable {
 
 /// Rows of a table as they are stored, each as likely as any other (Vitter's algorithm R, 1985).
 package struct RowSample: Sendable, Hashable {
-  private static let mostRows = 1024
+  static let mostRows = SampleRows.scalarCount * 64
   /// Longer rows are left out: the sample stays in memory.
   private static let longestBytes = 2048
   package private(set) var rows: [[UInt8]] = []
+  /// Asked for only when all rows have been offered.
+  let columns = SampleColumns()
   private var seen: UInt64 = 0
   /// Rows that were too long to be kept.
   private var passedOver: UInt64 = 0

@@ -30,9 +30,12 @@ package import Syntax
   /// - Throws: statement_too_complex (54001); ordering errors of types without order.
   package convenience init(_ expression: TypedExpression, asCondition: Bool = false) throws(SQLError) {
     var compiler = ExpressionCompiler()
-    try compiler.compile(expression, asCondition: asCondition)
     var column: Int?
-    if case .column(let ordinal) = expression.node { column = ordinal }
+    if case .column(let ordinal) = expression.node {
+      column = ordinal
+    } else {
+      try compiler.compile(expression, asCondition: asCondition)
+    }
     self.init(compiler, type: expression.type, column: column)
   }
 

@@ -205,6 +205,24 @@ extension TypedExpression {
     }
   }
 
+  /// Whether `predicate` holds for one of `children`, which are not put into an array for that where they are often met.
+  package func hasChild(where predicate: (TypedExpression) -> Bool) -> Bool {
+    switch node {
+    case .constant, .parameter, .column, .slot, .caseOperand: false
+    case .not(let x), .isNull(let x, _), .isTruth(let x, _, _), .cast(let x, _): predicate(x)
+    case .inList(let x, let list, _, _): predicate(x) || list.contains(where: predicate)
+    default: children.contains(where: predicate)
+    }
+  }
+
+  /// Calls `body` with each of `children`.
+  package func forEachChild(_ body: (TypedExpression) -> Void) {
+    _ = hasChild {
+      body($0)
+      return false
+    }
+  }
+
   /// The tree with `change` applied to every direct operand.
   package func mapChildren<E: Error>(_ change: (TypedExpression) throws(E) -> TypedExpression) throws(E)
     -> TypedExpression
@@ -269,7 +287,7 @@ extension TypedExpression {
 
   /// Whether `predicate` holds for this node or any below.
   package func contains(_ predicate: (TypedExpression) -> Bool) -> Bool {
-    predicate(self) || children.contains { $0.contains(predicate) }
+    predicate(self) || hasChild { $0.contains(predicate) }
   }
 
   /// The tree rewritten from the leaves up.
@@ -287,7 +305,7 @@ extension TypedExpression {
   }
   private func collectColumns(_ used: inout Set<Int>) {
     if case .column(let ordinal) = node { used.insert(ordinal) }
-    for child in children { child.collectColumns(&used) }
+    forEachChild { $0.collectColumns(&used) }
   }
 
   /// The weakest volatility of any function below (a subplan counts as volatile).

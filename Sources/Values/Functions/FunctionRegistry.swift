@@ -38,14 +38,21 @@ package struct FunctionRegistry: Sendable {
   /// What checks that a value is one of a domain, and gives it back; by the domain's number.
   package var domains: [UInt32: ScalarFunction] = [:]
 
+  /// Of these very operators and casts.
+  private(set) var choices = OperatorChoices()
+
   package init() {}
 
   package mutating func add(_ function: ScalarFunction) { scalars[function.name, default: []].append(function) }
   package mutating func add(_ function: SetFunction) { sets[function.name, default: []].append(function) }
   package mutating func add(_ function: AggregateFunction) { aggregates[function.name, default: []].append(function) }
-  package mutating func add(_ entry: Operator) { operators[entry.name, default: []].append(entry) }
+  package mutating func add(_ entry: Operator) {
+    operators[entry.name, default: []].append(entry)
+    choices = OperatorChoices()
+  }
   package mutating func add(_ cast: CastEntry) {
     casts[CastKey(source: cast.source, target: cast.target)] = cast
+    choices = OperatorChoices()
   }
 
   /// Keeps what `name` means under `other` too, where what is added later to `name` is not.
@@ -57,6 +64,7 @@ package struct FunctionRegistry: Sendable {
 
   /// Gives the functions behind operators PostgreSQL's names, under which they can be called: `int4pl(1, 2)` is `1 + 2`.
   mutating func nameOperatorFunctions() {
+    choices = OperatorChoices()
     var named: [ObjectIdentifier: ScalarFunction] = [:]
     for (name, list) in operators {
       operators[name] = list.map { entry in

@@ -106,7 +106,7 @@ package final class Resolver {
     // One literal in a call named like a type is read as that type, whatever other functions have the name.
     if actual == [.unknown], let target = castTarget(name) { return try cast(arguments[0], to: target, at: position) }
 
-    let signature = "\(name)(\(arguments.map { SQLType($0.type.id).description }.joined(separator: ", ")))"
+    var signature: String { "\(name)(\(actual.map { SQLType($0).description }.joined(separator: ", ")))" }
     let chosen: Candidate
     switch choose(candidates, actual) {
     case .one(let index): chosen = candidates[index]
@@ -247,6 +247,8 @@ package final class Resolver {
     {
       return both
     }
+    let key = OperatorChoices.Key(name: name, left: left?.id, right: right.id)
+    if let known = registry.choices.find(key) { return known }
     let actual = left.map { [$0.id, right.id] } ?? [right.id]
     var candidates: [Candidate] = []
     for entry in registry.operators[name] ?? [] {
@@ -258,7 +260,10 @@ package final class Resolver {
     }
     let shown = left.map { "\(SQLType($0.id).description) " } ?? ""
     switch choose(candidates, actual) {
-    case .one(let index): return candidates[index].entry!
+    case .one(let index):
+      let entry = candidates[index].entry!
+      registry.choices.keep(entry, for: key)
+      return entry
     case .several:
       throw SQLError(
         .ambiguousFunction, "operator is not unique: \(shown)\(name) \(SQLType(right.id).description)",

@@ -1,0 +1,96 @@
+internal import Synchronization
+internal import Values
+
+/// A bit for each row of a sample.
+typealias SampleRows = SIMD16<UInt64>
+
+extension SampleRows {
+  /// Those of the first `count` rows of which `holds` is true.
+  @inline(__always) init(first count: Int, where holds: (Int) -> Bool) {
+    self = .zero
+    for word in 0..<(count + 63) / 64 {
+      var bits: UInt64 = 0
+      for row in word * 64..<Swift.min(count, word * 64 + 64) { bits |= (holds(row) ? 1 : 0) &<< UInt64(row & 63) }
+      self[word] = bits
+    }
+  }
+
+  var rowCount: Int { Int(nonzeroBitCount.wrappedSum()) }
+}
+
+/// The values of one column of a sample, as numbers: constants are compared with them without decoding a row.
+struct SampleColumn {
+  private let order: ValueOrder
+  /// Integers, dates and times themselves; of other values a hash.
+  private let numbers: [Int64]
+  /// The rows that have a value.
+  private let present: SampleRows
+
+  fileprivate init(_ rows: [[UInt8]], _ table: TableDescriptor, place: Int, _ order: ValueOrder) {
+    let decoder = RowDecoder(table.layout, columns: [place])
+    let values = ValueBuffer(table.columns.count)
+    var numbers = [Int64](repeating: 0, count: Swift.min(rows.count, RowSample.mostRows))
+    present = SampleRows(first: numbers.count) { row in
+      Bytes.with(rows[row]) { bytes in
+        guard unsafe (try? decoder.decode(bytes, into: values.base)) != nil, !values[place].isNull else { return false }
+        numbers[row] = Self.number(values[place], order)
+        return true
+      }
+    }
+    self.order = order
+    self.numbers = numbers
+  }
+
+  private static func number(_ value: Value, _ order: ValueOrder) -> Int64 {
+    order.kind == .int ? value.int : Int64(truncatingIfNeeded: order.hash(value))
+  }
+
+  /// The rows whose value compares so with one that is not null; nil where hashes do not tell.
+  func rows(_ comparison: Intrinsic.Comparison, _ value: Value) -> SampleRows? {
+    let other = Self.number(value, order)
+    switch comparison {
+    case .equal: return rows { $0 == other }
+    case .notEqual: return rows { $0 != other }
+    case _ where order.kind != .int: return nil
+    case .less: return rows { $0 < other }
+    case .lessOrEqual: return rows { $0 <= other }
+    case .greater: return rows { $0 > other }
+    case .greaterOrEqual: return rows { $0 >= other }
+    }
+  }
+
+  /// The rows whose value is one of `values`, none of which is null.
+  func rows(among values: [Value]) -> SampleRows {
+    let wanted = values.map { Self.number($0, order) }
+    // Most rows are none of them, which one bit tells.
+    func bit(_ number: Int64) -> Int { Int(ValueOrder.mix(UInt64(bitPattern: number)) & 1023) }
+    var some = [Bool](repeating: false, count: 1024)
+    for number in wanted { some[bit(number)] = true }
+    return rows { some[bit($0)] && wanted.contains($0) }
+  }
+
+  @inline(__always) private func rows(where holds: (Int64) -> Bool) -> SampleRows {
+    present & SampleRows(first: numbers.count) { holds(numbers[$0]) }
+  }
+
+  fileprivate func isFor(_ order: ValueOrder) -> Bool { self.order == order }
+}
+
+/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each.
+final class SampleColumns: Sendable {
+  private let known = Mutex<[Int: SampleColumn]>([:])
+
+  func column(_ place: Int, of table: TableDescriptor, _ order: ValueOrder, _ rows: [[UInt8]]) -> SampleColumn {
+    // A column may have got another type that is stored alike.
+    if let column = known.withLock({ $0[place] }), column.isFor(order) { return column }
+    let column = SampleColumn(rows, table, place: place, order)
+    known.withLock { $0[place] = column }
+    return column
+  }
+}
+
+/// They are made of the rows, and say nothing else.
+extension SampleColumns: Hashable {
+  static func == (_: SampleColumns, _: SampleColumns) -> Bool { true }
+  func hash(into _: inout Hasher) {}
+}

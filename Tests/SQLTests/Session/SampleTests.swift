@@ -1,0 +1,54 @@
+import Platform
+import SQL
+import Testing
+
+/// Of a table that its sample has whole, estimates are counts.
+@Suite struct SampleTests {
+  private static let columns: [(name: String, value: String, constants: [String])] = [
+    ("a", "i % 7 - 3", ["-3", "0", "2::int8", "2.0"]), ("b", "(i % 5)::int8 * 3000000000", ["0", "6000000000"]),
+    ("c", "('v' || i % 4)::varchar(9)", ["'v1'", "'v3'::text"]), ("d", "('v' || i % 4)::char(4)", ["'v1'", "'v2 '"]),
+    ("e", "i % 6 / 4.0", ["0.5", "1", "0.250"]), ("f", "date '2020-01-01' + i % 8", ["'2020-01-03'", "'2020-01-06'"]),
+    ("g", "i % 3 = 0", ["true", "false"]), ("h", "(i % 4)::float8 - 1", ["0", "'-0'", "2"]),
+  ]
+
+  private func estimate(_ session: SQLSession, _ condition: String) -> Int? {
+    let lines = session.lines("EXPLAIN SELECT * FROM t WHERE \(condition)")
+    return lines.lazy.compactMap { $0.firstMatch(of: #/rows=(\d+)/#) }.first.flatMap { Int($0.1) }
+  }
+
+  @Test(arguments: 0..<3)
+  func estimatesAreCounts(seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    func one<T>(_ choices: [T]) -> T { choices[random.below(choices.count)] }
+    func condition() -> String {
+      let (name, _, constants) = one(Self.columns)
+      let comparison = "\(name) \(one(["=", "=", "<>", "<", "<=", ">", ">="])) \(one(constants))"
+      let list = "\(name) \(one(["IN", "NOT IN"])) (\(one(constants)), \(one(constants + ["NULL"])))"
+      return one([comparison, comparison, comparison, list, "g", "NOT g", "\(name) IS NULL", "c LIKE '%2'"])
+    }
+    let session = try TestSQL().session()
+    let values = Self.columns.enumerated().map { "CASE WHEN (i + \($0)) % 11 > 0 THEN \($1.value) END AS \($1.name)" }
+    _ = session.lines("CREATE TABLE t AS SELECT \(values.joined(separator: ", ")) FROM generate_series(1, 230) i")
+    _ = session.lines("ANALYZE t")
+    var compared = 0
+    for _ in 0..<300 {
+      let text = (0...random.below(3)).map { _ in condition() }.joined(separator: " AND ")
+      let count = try #require(Int(session.lines("SELECT count(*) FROM t WHERE \(text)")[1]))
+      // Fewer are weak evidence, which is mixed with a guess.
+      guard count > 2 else { continue }
+      #expect(estimate(session, text) == count, "\(text)")
+      compared += 1
+    }
+    #expect(compared > 100)
+  }
+
+  @Test func aNewSampleHasNewColumns() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t AS SELECT i % 4 AS a FROM generate_series(1, 200) i; ANALYZE t")
+    #expect(estimate(session, "a = 1") == 50)
+    _ = session.lines("UPDATE t SET a = a % 2; ALTER TABLE t ADD b int DEFAULT 5")
+    #expect(estimate(session, "b = 5") == 200)
+    _ = session.lines("ANALYZE t")
+    #expect(estimate(session, "a = 1") == 100)
+  }
+}
