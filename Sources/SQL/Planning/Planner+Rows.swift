@@ -328,7 +328,8 @@ extension Planner {
     }
     // Rows that are equal pass a comparison alike, so each side may leave out those that do not.
     let shared = filters.filter {
-      $0.comparison.map { $1.isColumn && slots($2).isDisjoint(with: SlotSet(operation.slots)) && !$2.callsVolatile } ?? false
+      $0.comparison.map { $1.isColumn && slots($2).isDisjoint(with: SlotSet(operation.slots)) && !$2.callsVolatile }
+        ?? false
     }
     func side(_ rows: LogicalPlan, _ columns: [TypedExpression]) -> PlanNode {
       let map = Dictionary(zip(operation.slots, columns), uniquingKeysWith: { a, _ in a })

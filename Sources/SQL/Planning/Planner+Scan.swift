@@ -109,7 +109,8 @@ extension Planner {
   typealias Candidate = (path: AccessPath, filter: TypedExpression?, cost: Double, weight: Double)
 
   /// Whether an index is worth an estimate. One that neither bounds nor orders the rows is slower to read than the table.
-  private func mayHelp(_ index: IndexDescriptor, _ scan: TableScan, _ keys: [KeyCondition], _ wanted: SortKey?) -> Bool {
+  private func mayHelp(_ index: IndexDescriptor, _ scan: TableScan, _ keys: [KeyCondition], _ wanted: SortKey?) -> Bool
+  {
     guard index.predicate == nil, !index.hasItems, let column = index.keys.first?.column else { return true }
     let slot = scan.base + column - 1
     return wanted?.expression.columnSlot == slot || keys.contains { $0.subject.withoutRelabel.columnSlot == slot }

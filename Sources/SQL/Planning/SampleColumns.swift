@@ -15,6 +15,7 @@ extension SampleRows {
     }
   }
 
+  func has(_ row: Int) -> Bool { self[row >> 6] >> UInt64(row & 63) & 1 == 1 }
   var rowCount: Int { Int(nonzeroBitCount.wrappedSum()) }
 }
 
@@ -67,6 +68,13 @@ struct SampleColumn {
     var some = [Bool](repeating: false, count: 1024)
     for number in wanted { some[bit(number)] = true }
     return rows { some[bit($0)] && wanted.contains($0) }
+  }
+
+  /// How many rows have the most frequent value.
+  var mostEqual: Int {
+    var counts: [Int64: Int] = [:]
+    for row in numbers.indices where present.has(row) { counts[numbers[row], default: 0] += 1 }
+    return counts.values.max() ?? 0
   }
 
   @inline(__always) private func rows(where holds: (Int64) -> Bool) -> SampleRows {

@@ -96,7 +96,7 @@ final class SampledTable {
     context.statementTime = context.format.now
     trial.tried |= untried
     trial.holds |= SampleRows(first: count) { row in
-      guard untried[row >> 6] >> UInt64(row & 63) & 1 == 1 else { return false }
+      guard untried.has(row) else { return false }
       arena.reset()
       // An error means that the statement may fail; until then it is a row like others that do not match.
       return Bytes.with(sample.rows[row]) { bytes in

@@ -7,8 +7,8 @@ internal import Values
 //
 // 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the very
 //    settings that it was made under.
-// 2. Its plan is used where no value could have a much better one: it finds rows by whole keys, or reads one table between
-//    bounds. Of the second kind it is set aside for a while when it has been slow.
+// 2. Its plan is used where no value could have a much better one (PlannedStatement+Sharing.swift). Where that is not certain,
+//    it is set aside for a while when it has been slow.
 // 3. Where the pattern cannot be planned, or a constant cannot be read as its type, the statement is planned itself, and says
 //    so. That a value does not fit its column is found only when a row gets to it.
 
@@ -35,7 +35,7 @@ struct SharedPlans {
     }
   }
 
-  private static let mostKept = 16
+  private static let mostKept = 64
   /// From so many microseconds on, planning is next to nothing beside running.
   static let patience: Int64 = 20_000
 
@@ -88,13 +88,14 @@ extension SQLSession {
       return nil
     }
     if runner !== known {
-      guard runner.replanning == nil, !plan.statement.mayPass, let isGuess = runner.plan.readsBetweenBounds,
-        runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo)
+      guard runner.replanning == nil, !plan.statement.mayPass,
+        zip(pattern.constants, runner.plan.parameterTypes).allSatisfy({ $0.isSame(as: $1) }),
+        let fitness = runner.plan.fitness(database.statistics)
       else {
         plan.setAside()
         return nil
       }
-      plan.isGuess = isGuess
+      plan.isGuess = fitness == .likely
     }
     guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
     prepared.shared = plan
@@ -108,7 +109,7 @@ extension SQLSession {
     return try? zip(constants, types).map { (constant, type) throws(SQLError) in
       switch constant {
       case .integer(let value): return .int(value)
-      case .text(let text):
+      case .text(let text), .integers(let text):
         let room = arena ?? Arena(initialBytes: 256)
         arena = room
         return try Bytes.with(text) { (bytes) throws(SQLError) in try parameter(bytes, type, isBinary: false, room) }
@@ -124,23 +125,11 @@ extension SQLSession {
   }
 }
 
-extension PlannedStatement {
-  /// False where all rows are found by whole keys, true where one table is read between bounds; nil for any other plan.
-  fileprivate var readsBetweenBounds: Bool? {
-    var paths: [AccessPath] = []
-    var isPlain = true
-    for root in roots {
-      root.visit { node in
-        switch node.kind {
-        case .scan(let scan): paths.append(scan.path)
-        case .members, .system, .function: isPlain = false
-        default: break
-        }
-      }
-    }
-    guard isPlain else { return nil }
-    if paths.allSatisfy({ $0.isPoint || $0.isKeyList }) { return false }
-    return paths.count == 1 && paths[0].hasBounds ? true : nil
+extension StatementPattern.Constant {
+  /// Whether it is the same value as a parameter of the type as it was where it stood.
+  fileprivate func isSame(as type: SQLType) -> Bool {
+    guard case .integers = self else { return type.id.readsAsConstantsDo }
+    return type.isArray && [.int2, .int4, .int8].contains(type.element)
   }
 }
 

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -6,7 +7,9 @@ internal import Values
 //   UPDATE t SET n = n + 5 WHERE id = 7 LIMIT 1    ─▶    UPDATE t SET n = n + $1 WHERE id = $2 LIMIT 1,  int4 5, int4 7
 //
 // Only constants are taken out that mean the same as parameters: those that are stored, added to a column, or compared with
-// one by a part of WHERE. A number has the type that its digits give it; a string gets its type as a parameter does.
+// one in WHERE, also in that of a subquery there or in FROM. Elsewhere it may matter that two expressions are the same, as to
+// GROUP BY. A number has the type that its digits give it; a string gets its type as a parameter does. A list of integers is
+// one array, so that lists of all lengths have one pattern.
 
 /// The pattern of a statement, and its own constants.
 struct StatementPattern {
@@ -19,8 +22,12 @@ struct StatementPattern {
     case integer(Int64)
     /// To be read as its parameter's type.
     case text(String)
+    /// The text of an array.
+    case integers(String)
   }
   private static let mostRows = 16
+  /// A plan for an array takes it for a short one.
+  private static let longestList = 100
 
   let key: Key
   let hash: Int
@@ -31,11 +38,7 @@ struct StatementPattern {
     var taken = Taken()
     let pattern: Syntax.Statement
     switch statement {
-    case .query(var query):
-      guard case .select(var select) = query.body else { return nil }
-      select.condition = select.condition.map { taken.condition($0) }
-      query.body = .select(select)
-      pattern = .query(query)
+    case .query(let query): pattern = .query(taken.query(query))
     case .insert(var insert):
       guard case .query(var query) = insert.source, case .values(let rows) = query.body, rows.count <= Self.mostRows
       else { return nil }
@@ -94,9 +97,52 @@ struct StatementPattern {
       case .cast(let operand, let type, let form):
         guard case .string = operand.kind else { return expression }
         return Syntax.Expression(.cast(constant(operand), type, form), expression.position)
+      case .function(var call):
+        guard call.changesCase, case .string = call.arguments[0].value.kind else { return expression }
+        call.arguments[0].value = constant(call.arguments[0].value)
+        return Syntax.Expression(.function(call), expression.position)
+      case .subquery(let inner): return Syntax.Expression(.subquery(query(inner)), expression.position)
       default: return expression
       }
       return Syntax.Expression(.parameter(constants.count), expression.position)
+    }
+
+    /// `column = ANY ($1)`; nil unless all are integers.
+    private mutating func among(_ column: Syntax.Expression, _ list: [Syntax.Expression]) -> Syntax.Expression.Kind? {
+      guard 1...StatementPattern.longestList ~= list.count else { return nil }
+      var text = "{"
+      for item in list {
+        guard case .number(let digits) = item.kind, Int64(digits) != nil else { return nil }
+        if text.utf8.count > 1 { text += "," }
+        text += digits
+      }
+      constants.append(.integers(text + "}"))
+      types.append(.unknown)
+      let array = Syntax.Expression(.parameter(constants.count), list[0].position)
+      return .quantified(
+        .init(left: column, comparison: .op(.init(symbol: "=")), quantifier: .any, source: .array(array)))
+    }
+
+    mutating func query(_ query: Syntax.Query) -> Syntax.Query {
+      guard case .select(var select) = query.body, !StackGuard.isLow else { return query }
+      for place in select.from.indices { select.from[place] = reference(select.from[place]) }
+      select.condition = select.condition.map { condition($0) }
+      var changed = query
+      changed.body = .select(select)
+      return changed
+    }
+
+    private mutating func reference(_ reference: Syntax.TableReference) -> Syntax.TableReference {
+      switch reference {
+      case .subquery(var derived):
+        derived.query = query(derived.query)
+        return .subquery(derived)
+      case .join(var join) where !StackGuard.isLow:
+        join.left = self.reference(join.left)
+        join.right = self.reference(join.right)
+        return .join(join)
+      default: return reference
+      }
     }
 
     mutating func assigned(_ value: Syntax.Expression) -> Syntax.Expression {
@@ -107,13 +153,26 @@ struct StatementPattern {
     }
 
     mutating func condition(_ condition: Syntax.Expression) -> Syntax.Expression {
+      if StackGuard.isLow { return condition }
       var changed = condition
       switch condition.kind {
       case .and(let parts): changed.kind = .and(parts.map { self.condition($0) })
+      case .or(let parts): changed.kind = .or(parts.map { self.condition($0) })
+      case .not(let part): changed.kind = .not(self.condition(part))
+      case .exists(let inner): changed.kind = .exists(query(inner))
+      case .inQuery(let left, let inner, let negated): changed.kind = .inQuery(left, query(inner), negated: negated)
       case .binary(let sign, let column, let other) where Intrinsic.Comparison(symbol: sign.symbol) != nil:
-        if case .column = column.kind { changed.kind = .binary(sign, column, constant(other)) }
+        if column.isOfColumn { changed.kind = .binary(sign, column, constant(other)) }
+      case .like(var like) where like.kind != .similar && like.escape == nil && like.operand.isOfColumn:
+        like.pattern = constant(like.pattern)
+        changed.kind = .like(like)
       case .inList(let column, let list, false):
-        if case .column = column.kind { changed.kind = .inList(column, list.map { constant($0) }, negated: false) }
+        guard case .column = column.kind else { break }
+        changed.kind = among(column, list) ?? .inList(column, list.map { constant($0) }, negated: false)
+      case .quantified(let any) where any.quantifier == .any && any.comparison == .op(.init(symbol: "=")):
+        guard case .column = any.left.kind, case .array(let array) = any.source, case .array(let list) = array.kind
+        else { break }
+        changed.kind = among(any.left, list) ?? changed.kind
       case .between(var between):
         guard case .column = between.operand.kind, !between.symmetric else { break }
         (between.low, between.high) = (constant(between.low), constant(between.high))
@@ -150,4 +209,19 @@ struct StatementPattern {
     for expression in expressions { _ = expression?.changed(by: note) }
     return found
   }
+}
+
+extension Syntax.Expression {
+  /// Whether it is a column, perhaps cast or in one case.
+  fileprivate var isOfColumn: Bool {
+    var inner = self
+    if case .function(let call) = kind, call.changesCase { inner = call.arguments[0].value }
+    if case .cast(let operand, _, _) = inner.kind { inner = operand }
+    if case .column = inner.kind { return true } else { return false }
+  }
+}
+
+extension Syntax.FunctionCall {
+  /// How mappers compare without regard to case.
+  fileprivate var changesCase: Bool { arguments.count == 1 && (name.name == "upper" || name.name == "lower") }
 }

@@ -27,6 +27,13 @@ import Testing
     "SELECT * FROM t WHERE v = ? ORDER BY 1 LIMIT 3", "SELECT id FROM t WHERE v BETWEEN ? AND ? ORDER BY 1",
     "SELECT * FROM t WHERE id = ?", "SELECT  /* é */ id FROM t WHERE id = # AND 1 / (id - 2) >= 0",
     "DELETE FROM t WHERE id = # AND id > 1 AND v <> ? RETURNING *",
+    "SELECT * FROM t WHERE id = # AND NOT (v = ? OR v > ?)", "SELECT * FROM t WHERE id = # AND v IN (?)",
+    "SELECT * FROM t WHERE id IN (?, #, ?) ORDER BY 1", "SELECT * FROM t WHERE id = # AND v = ANY (ARRAY[?, ?])",
+    "SELECT * FROM t WHERE id = # AND v LIKE ?", "SELECT * FROM t WHERE id = # AND upper(v::text) = upper(?)",
+    "SELECT * FROM t a JOIN (SELECT * FROM t WHERE id = # AND v <> ?) b ON a.id = b.id + 1",
+    "SELECT * FROM t a WHERE id = # AND EXISTS (SELECT FROM t WHERE id = a.id - 1 AND v = ?)",
+    "UPDATE t SET v = (SELECT v FROM t WHERE id = # AND v >= ?) WHERE id IN (SELECT id FROM t WHERE id = #) RETURNING *",
+    "SELECT v > ? AS is FROM t WHERE id = # GROUP BY ROLLUP (v > ?), v ORDER BY 1",
   ]
   private static let changes = [
     "SET timezone = 'Asia/Tokyo'", "SET datestyle = 'ISO, DMY'", "RESET ALL", "ALTER TABLE t ALTER v TYPE text",
@@ -54,7 +61,7 @@ import Testing
       CREATE TABLE t (id int PRIMARY KEY, v \(Self.columns[column])); INSERT INTO t (id) VALUES (1), (2)
       """
     #expect(sharing.lines(setup) == forgetting.lines(setup))
-    for _ in 0..<60 {
+    for _ in 0..<100 {
       let (statement, constants) = (one(Self.statements), one(Self.constants))
       for _ in 0..<8 {
         var text = random.below(60) == 0 ? one(Self.changes) : statement
@@ -111,6 +118,46 @@ import Testing
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, state int); CREATE INDEX ON t (id) WHERE state = 1")
     for state in 0..<5 { _ = session.lines("SELECT id FROM t WHERE state = \(state)") }
+    #expect(session.sharedPlanRuns == 0)
+  }
+
+  @Test func listsOfAllLengthsShareAPlan() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 9)")
+    for length in 1...5 {
+      let list = (1...length).map { "\($0 * 2)" }.joined(separator: ", ")
+      #expect(session.lines("SELECT count(*) FROM t WHERE id IN (\(list))") == ["count", "\(min(length, 4))"])
+    }
+    #expect(session.sharedPlanRuns == 4)
+  }
+
+  /// A tenant who has half of the rows needs another join than the others.
+  @Test(arguments: [
+    ("c.even = #", true), ("c.even = # AND c.state <> 'x#'", true), ("c.skewed = #", false), ("c.few = #", false),
+    ("c.even > #", false),
+  ])
+  func joinsAreSharedWhereNoValueStandsOut(_ condition: String, _ isShared: Bool) throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p SELECT generate_series(0, 2999);
+      CREATE TABLE c (id int PRIMARY KEY, p int, even int, skewed int, few int, state text);
+      INSERT INTO c SELECT i, i, i % 1000, i * (i % 2), i % 10, 'new' FROM generate_series(1, 3000) i;
+      CREATE INDEX ON c (even); CREATE INDEX ON c (skewed); CREATE INDEX ON c (few); ANALYZE
+      """)
+    for value in 1...2 {
+      let text = "SELECT count(p.id) FROM c JOIN p ON p.id = c.p WHERE \(condition.replacing("#", with: "\(value)"))"
+      #expect(session.lines(text).first == "count")
+    }
+    #expect(session.sharedPlanRuns == (isShared ? 1 : 0))
+  }
+
+  @Test func whatAnIndexMayServeOnlyForSomeValuesIsNotShared() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, name text, state int); CREATE INDEX ON t (name)")
+    for id in 0..<3 { _ = session.lines("SELECT id FROM t WHERE id > \(id) AND name LIKE 'a\(id)%'") }
+    _ = session.lines("CREATE INDEX ON t (id) WHERE state = 1")
+    for id in 0..<3 { _ = session.lines("SELECT id FROM t WHERE id > \(id) AND state = \(id)") }
     #expect(session.sharedPlanRuns == 0)
   }
 }

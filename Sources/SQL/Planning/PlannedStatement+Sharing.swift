@@ -1,0 +1,71 @@
+internal import Values
+
+// Whether a plan that was made for parameters can stand for those that would be made for their values.
+
+extension PlannedStatement {
+  enum Fitness {
+    /// All rows are found by whole keys.
+    case certain
+    /// As far as statistics tell, no value has a much better plan.
+    case likely
+  }
+
+  /// Up to this cost a plan of several tables is not worth being made for each value: about a millisecond.
+  private static let mostCost = 12_000.0
+  /// The most rows that a value of a parameter may usually find for it.
+  private static let mostRows = 200.0
+
+  /// Nil where some values may need another plan.
+  func fitness(_ statistics: StatisticsStore) -> Fitness? {
+    var scans: [(plan: ScanPlan, cost: Double)] = []
+    var isPlain = true
+    let roots = roots
+    for root in roots {
+      root.visit { node in
+        switch node.kind {
+        case .scan(let scan): scans.append((scan, node.cost))
+        case .members, .system, .function: isPlain = false
+        default: break
+        }
+      }
+    }
+    guard isPlain else { return nil }
+    if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
+    if scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) { return .likely }
+    guard roots.reduce(0, { $0 + $1.cost }) <= Self.mostCost,
+      scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, statistics) })
+    else { return nil }
+    return .likely
+  }
+
+  /// Whether an index might serve its filter if the values were known: a partial one, or one for the beginning of a pattern.
+  private static func mayMissIndex(_ plan: ScanPlan) -> Bool {
+    let hasPartial = plan.scan.table.secondaryIndexes.contains { $0.predicate != nil }
+    return [plan.filter, plan.entryFilter].compactMap(\.self).contains { filter in
+      filter.contains { part in
+        if case .parameter = part.node { return hasPartial }
+        guard case .call(let function, _) = part.node, case .like? = function.intrinsic else { return false }
+        return part.hasParameter
+      }
+    }
+  }
+
+  /// Whether it reads about as many rows whatever the parameters are, and no other way would for some of them read fewer.
+  private static func readsAlike(_ plan: ScanPlan, _ statistics: StatisticsStore) -> Bool {
+    let (path, table) = (plan.path, plan.scan.table)
+    if path.isPoint || path.isKeyList { return true }
+    guard path.hasBounds else { return plan.filter?.hasParameter != true && plan.entryFilter?.hasParameter != true }
+    guard path.conditions.contains(where: \.hasParameter) else { return true }
+    let keys = (path.index ?? table.primaryIndex)?.keys.prefix(path.equal.count) ?? []
+    guard let known = statistics.find(table.storage), known.rows > mostRows else { return !keys.isEmpty }
+    return keys.contains { key in
+      guard let place = key.column.map({ $0 - 1 }), let distinct = known.distinct(place),
+        let order = ValueOrder(table.columns[place].type.id), known.rows <= mostRows * distinct
+      else { return false }
+      // No value stands out in the sample by more than chance has it.
+      let rows = known.sample.rows
+      let most = known.sample.columns.column(place, of: table, order, rows).mostEqual
+      return Double(most) <= 5 + 3 * Double(rows.count) / distinct
+    }
+  }
+}
