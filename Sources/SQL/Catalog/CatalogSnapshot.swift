@@ -48,6 +48,8 @@ package final class CatalogSnapshot: Sendable {
   let viewRows: [ObjectID: TableDescriptor]
   /// What statements are bound with, by search path: see RoutineRegistry.swift.
   let registries: Mutex<KnownRegistries>
+  /// Of the tables with partitions or children that were asked for.
+  let families = Mutex<[ObjectID: TableFamily]>([:])
   private let names: [Name: ObjectID]
   private let schemasByName: [String: SchemaDescriptor]
 

@@ -120,7 +120,16 @@ final class KeyBounds {
       if encodings.count == 1 {
         for position in prefixes.indices { prefixes[position] += encodings[0] }
       } else {
-        prefixes = prefixes.flatMap { prefix in encodings.map { prefix + $0 } }
+        // Arrays whose lengths the plan did not know.
+        let count = prefixes.count * encodings.count
+        try StatementMemory.require(min(count, 1 << 40) * 128)
+        var longer: [[UInt8]] = []
+        longer.reserveCapacity(count)
+        for prefix in prefixes {
+          if prefixes.count > 1 { try context.stop.check() }
+          for encoding in encodings { longer.append(prefix + encoding) }
+        }
+        prefixes = longer
       }
     }
     return prefixes

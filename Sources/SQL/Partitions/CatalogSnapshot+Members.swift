@@ -33,9 +33,7 @@ extension CatalogSnapshot {
   }
 
   /// The tables in which the rows of `table` lie.
-  func members(of table: TableDescriptor) -> [TableDescriptor] {
-    ([table] + descendants(of: table)).filter { !$0.isPartitioned }
-  }
+  func members(of table: TableDescriptor) -> [TableDescriptor] { family(of: table)?.members ?? [table] }
 
   /// The tables whose rows include those of `table`, the nearest first.
   func ancestors(of table: TableDescriptor) -> [TableDescriptor] {

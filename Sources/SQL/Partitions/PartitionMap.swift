@@ -146,17 +146,18 @@ package struct PartitionMap: Sendable {
     var isCovered = true
     for interval in intervals {
       if strategy == .list {
-        let own = points.filter { isWithin($0.key, interval) }
+        let first = firstIndex(points.count) { !points[$0].key.lexicographicallyPrecedes(interval.lower) }
+        let own = points[first...].prefix { $0.key.lexicographicallyPrecedes(interval.upper) }
         found.formUnion(own.map(\.place))
         // One value is taken by one partition; there may always be others between two.
         if !(own.count == 1 && interval.upper == interval.lower + [KeyCodec.afterAll]) { isCovered = false }
         continue
       }
       var reached = interval.lower
-      for (place, range) in ranges.enumerated() {
-        guard range.lower.lexicographicallyPrecedes(interval.upper),
-          interval.lower.lexicographicallyPrecedes(range.upper)
-        else { continue }
+      let first = firstIndex(ranges.count) { interval.lower.lexicographicallyPrecedes(ranges[$0].upper) }
+      for place in first..<ranges.count {
+        let range = ranges[place]
+        guard range.lower.lexicographicallyPrecedes(interval.upper) else { break }
         found.insert(place)
         if !reached.lexicographicallyPrecedes(range.lower) { reached = range.upper }
       }
@@ -164,10 +165,6 @@ package struct PartitionMap: Sendable {
     }
     if !isCovered, let fallback { found.insert(fallback) }
     return found
-  }
-
-  private func isWithin(_ key: [UInt8], _ interval: (lower: [UInt8], upper: [UInt8])) -> Bool {
-    !key.lexicographicallyPrecedes(interval.lower) && key.lexicographicallyPrecedes(interval.upper)
   }
 
   /// The partition that takes rows which one with `bound` would take as well.

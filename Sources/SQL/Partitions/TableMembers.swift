@@ -98,49 +98,28 @@ final class WrittenTable {
 final class TableMembers {
   let named: TableDescriptor
   private unowned let services: any StatementServices
-  private var byStorage: [UInt32: TableDescriptor] = [:]
-  private var byID: [ObjectID: TableDescriptor] = [:]
+  private let family: TableFamily
   private var made: [ObjectID: WrittenTable] = [:]
   /// For the partitioned ones, by their ids.
   private var choosers: [ObjectID: PartitionChooser] = [:]
   /// What makes a row one of the named table, if that is a partition itself.
   private let constraint: PartitionConstraint?
-  let hasTriggers: Bool
+  var hasTriggers: Bool { family.hasTriggers }
   /// The tables in the order in which they were first written to.
   private(set) var written: [WrittenTable] = []
 
   /// Nil if all rows lie in the table itself.
   init?(_ table: TableDescriptor, _ binder: Binder, _ services: any StatementServices) throws(SQLError) {
-    let catalog = binder.catalog
-    guard catalog.hasMembers(table) else { return nil }
+    guard let family = binder.catalog.family(of: table) else { return nil }
     named = table
+    self.family = family
     self.services = services
-    let all = [table] + catalog.descendants(of: table)
-    hasTriggers = all.contains { catalog.triggers[$0.id] != nil }
     constraint = table.isPartitioned ? try PartitionConstraint(table, binder) : nil
-    for member in all {
-      if member.isPartitioned {
-        choosers[member.id] = try PartitionChooser(member, shape: table, binder)
-      } else {
-        byStorage[member.storage.rawValue] = member
-        byID[member.id] = member
-      }
-    }
+    for member in family.partitioned { choosers[member.id] = try PartitionChooser(member, shape: table, binder) }
   }
 
   /// Whether an update of `places` changes keys, or moves rows from one partition to another.
-  func changesKey(_ places: [Int]) -> Bool {
-    choosers.values.contains { chooser in
-      (chooser.table.partitionKey?.parts ?? []).contains { part in
-        guard let number = part.column else { return true }
-        return named.column(named: chooser.table.column(number).name).map { places.contains($0.place) } ?? true
-      }
-    }
-      || byID.values.contains { member in
-        member.changesKey(
-          Set(RowShape(member, in: named).places.map { own in places.compactMap { own[$0] } } ?? places))
-      }
-  }
+  func changesKey(_ places: [Int]) -> Bool { family.changesKey(places) }
 
   private func member(_ table: TableDescriptor) throws(SQLError) -> WrittenTable {
     if let known = made[table.id] { return known }
@@ -152,12 +131,13 @@ final class TableMembers {
 
   /// Whether the keys of one of its tables begin so.
   func has(_ prefix: ArraySlice<UInt8>) -> Bool {
-    byStorage[prefix.suffix(4).reduce(0) { $0 << 8 | UInt32($1) }] != nil
+    family.byStorage[prefix.suffix(4).reduce(0) { $0 << 8 | UInt32($1) }] != nil
   }
 
   /// The table that holds the row under `key`.
   func holding(_ key: Bytes) throws(SQLError) -> WrittenTable {
-    guard key.count >= KeySpace.prefixLength, let table = byStorage[UInt32(bigEndian: key.load(1, as: UInt32.self))]
+    guard key.count >= KeySpace.prefixLength,
+      let table = family.byStorage[UInt32(bigEndian: key.load(1, as: UInt32.self))]
     else { throw SQLError(.internalError, "a row of \"\(named.name)\" lies in none of its tables") }
     return try member(table)
   }
@@ -174,7 +154,7 @@ final class TableMembers {
     while let chooser = choosers[table.id] {
       guard let place = try chooser.place(of: row, &context) else { throw chooser.noPartition(row, &context) }
       let id = chooser.map.partitions[place]
-      if let leaf = byID[id] { return try member(leaf) }
+      if let leaf = family.byID[id] { return try member(leaf) }
       guard let next = choosers[id]?.table else { break }
       table = next
     }

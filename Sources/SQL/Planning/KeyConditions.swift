@@ -40,7 +40,7 @@ struct KeyCondition {
   var count: Int {
     switch kind {
     case .anyOf(let list): list.count
-    case .anyElement: 10
+    case .anyElement(let array): max(array.elementCount ?? 10, 1)
     default: 1
     }
   }
@@ -247,5 +247,12 @@ enum KeyConditions {
 }
 
 extension TypedExpression {
+  /// The length of an array that is written out.
+  var elementCount: Int? {
+    if case .array(let items) = node, items.first?.type.isArray != true { return items.count }
+    guard type.isArray, case .bytes(let bytes)? = constantValue else { return nil }
+    return Bytes.with(bytes) { try? ArrayView($0).count }
+  }
+
   fileprivate var isRange: Bool { type.id.info.category == .range }
 }

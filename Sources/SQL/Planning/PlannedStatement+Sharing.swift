@@ -8,12 +8,17 @@ extension PlannedStatement {
     case certain
     /// As far as statistics tell, no value has a much better plan.
     case likely
+    /// The same, but small tables are read whole, as they may not be for known values.
+    case withWholeTables
   }
 
   /// Up to this cost a plan of several tables is not worth being made for each value: about a millisecond.
   private static let mostCost = 12_000.0
   /// The most rows that a value of a parameter may usually find for it.
   private static let mostRows = 200.0
+
+  /// A plan for all partitions takes memory for each.
+  private static let mostScans = 128
 
   /// Nil where some values may need another plan.
   func fitness(_ statistics: StatisticsStore) -> Fitness? {
@@ -24,18 +29,18 @@ extension PlannedStatement {
       root.visit { node in
         switch node.kind {
         case .scan(let scan): scans.append((scan, node.cost))
-        case .members, .system, .function: isPlain = false
+        case .system, .function: isPlain = false
         default: break
         }
       }
     }
-    guard isPlain else { return nil }
+    guard isPlain, scans.count <= Self.mostScans else { return nil }
     if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
     if scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) { return .likely }
     guard roots.reduce(0, { $0 + $1.cost }) <= Self.mostCost,
       scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, statistics) })
     else { return nil }
-    return .likely
+    return scans.allSatisfy(\.plan.path.hasBounds) ? .likely : .withWholeTables
   }
 
   /// Whether an index might serve its filter if the values were known: a partial one, or one for the beginning of a pattern.
@@ -50,12 +55,22 @@ extension PlannedStatement {
     }
   }
 
+  private static func mayBeIndexed(_ condition: TypedExpression, _ scan: TableScan) -> Bool {
+    scan.table.indexes.contains { index in
+      guard index.predicate == nil, !index.hasItems, let column = index.keys.first?.column else { return true }
+      return condition.contains { $0.columnSlot == scan.base + column - 1 }
+    }
+  }
+
   /// Whether it reads about as many rows whatever the parameters are, and no other way would for some of them read fewer.
   private static func readsAlike(_ plan: ScanPlan, _ statistics: StatisticsStore) -> Bool {
     let (path, table) = (plan.path, plan.scan.table)
     if path.isPoint || path.isKeyList { return true }
-    guard path.hasBounds else { return plan.filter?.hasParameter != true && plan.entryFilter?.hasParameter != true }
-    guard path.conditions.contains(where: \.hasParameter) else { return true }
+    guard path.conditions.contains(where: \.hasParameter) else {
+      // For a rare value it may be better to begin with this table.
+      let compared = [plan.filter, plan.entryFilter].flatMap { $0?.conjuncts ?? [] }.filter(\.hasParameter)
+      return compared.isEmpty || path.hasBounds && !compared.contains { mayBeIndexed($0, plan.scan) }
+    }
     let keys = (path.index ?? table.primaryIndex)?.keys.prefix(path.equal.count) ?? []
     guard let known = statistics.find(table.storage), known.rows > mostRows else { return !keys.isEmpty }
     return keys.contains { key in

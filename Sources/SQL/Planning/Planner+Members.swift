@@ -37,7 +37,8 @@ extension Planner {
     _ plan: inout MembersPlan, _ leaves: inout [(table: TableDescriptor, tests: [PartitionTest])]
   ) {
     guard table.isPartitioned, let map = binder.catalog.partitions[table.id] else {
-      guard !leaves.contains(where: { $0.table.id == table.id }) else { return }
+      // Only who has several parents is met again.
+      if table.parents.count > 1, leaves.contains(where: { $0.table.id == table.id }) { return }
       leaves.append((table, tests))
       for child in binder.catalog.children(of: table) { collect(child, scan, conditions, tests, &plan, &leaves) }
       return
@@ -48,8 +49,8 @@ extension Planner {
       pruning = plan.pruning.count
       plan.pruning.append(later)
     }
-    for (place, id) in map.partitions.enumerated() where left?.contains(place) ?? true {
-      guard let child = binder.catalog.tables[id] else { continue }
+    for place in left?.sorted() ?? Array(map.partitions.indices) {
+      guard let child = binder.catalog.tables[map.partitions[place]] else { continue }
       let own = pruning.map { [PartitionTest(pruning: $0, place: place)] } ?? []
       collect(child, scan, conditions, tests + own, &plan, &leaves)
     }

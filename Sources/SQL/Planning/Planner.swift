@@ -217,12 +217,20 @@ final class Planner {
     if case .merge = modification.kind { return true }
     if !binder.subqueries.isEmpty || !binder.commonTables.isEmpty { return true }
     if !binder.catalog.references(to: modification.table).isEmpty { return true }
-    let members = Set(binder.catalog.members(of: modification.table).map(\.storage))
-    if movesRows(modification.table, setPlaces) { return true }
+    let family = binder.catalog.family(of: modification.table)
+    // Rows that go to other partitions would be met again there.
+    if let family, modification.table.isPartitioned, !setPlaces.isEmpty,
+      family.hasTriggers || family.movesRows(setPlaces)
+    {
+      return true
+    }
+    func isWritten(_ storage: ObjectID) -> Bool {
+      family.map { $0.byStorage[storage.rawValue] != nil } ?? (storage == modification.table.storage)
+    }
     var others = 0
     var moves = false
     func visit(_ node: PlanNode) {
-      if case .scan(let scan) = node.kind, members.contains(scan.scan.table.storage) {
+      if case .scan(let scan) = node.kind, isWritten(scan.scan.table.storage) {
         if scan.scan.keySlot != modification.keySlot { others += 1 }
         // An entry ends with the row's key.
         for key in (scan.path.index?.keys ?? []) + (scan.scan.table.primaryIndex?.keys ?? []) {
@@ -234,18 +242,6 @@ final class Planner {
     }
     visit(source)
     return moves || others > 0
-  }
-
-  /// Whether an update of `places` may move rows to other partitions, where they would be met again.
-  private func movesRows(_ table: TableDescriptor, _ places: Set<Int>) -> Bool {
-    guard table.isPartitioned, !places.isEmpty else { return false }
-    let all = [table] + binder.catalog.descendants(of: table)
-    if all.contains(where: { binder.catalog.triggers[$0.id] != nil }) { return true }
-    return all.contains { member in
-      (member.partitionKey?.parts ?? []).contains { part in
-        part.column.map { places.contains((table.column($0, of: member) ?? 0) - 1) } ?? true
-      }
-    }
   }
 
   // MARK: Trees
@@ -385,10 +381,8 @@ final class Planner {
 
   /// The length of an array, where that is known.
   private func elementCount(_ array: TypedExpression) -> Int? {
-    var value = array.constantValue
-    if case .parameter(let number) = array.node { value = values?[number] }
-    guard array.type.isArray, case .bytes(let bytes)? = value else { return nil }
-    return Bytes.with(bytes) { try? ArrayView($0).count }
+    guard case .parameter(let number) = array.node, let value = values?[number] else { return array.elementCount }
+    return TypedExpression.constant(value, array.type).elementCount
   }
 
   private func project(
@@ -547,8 +541,7 @@ final class Planner {
     case .isTruth(let part, .isTrue, let negated): return negated ? 1 - selectivity(part) : selectivity(part)
     case .quantified(let subject, let array, _, false):
       // An array that is not known yet is a short list.
-      let count =
-        if case .array(let items) = array.node { Double(items.count) } else { Double(elementCount(array) ?? 10) }
+      let count = Double(elementCount(array) ?? 10)
       return min(1, count / max(distinctValues(subject) ?? 200, 1))
     case .quantified: return 0.05
     case .call(let function, _):
@@ -562,8 +555,10 @@ final class Planner {
   /// The number of distinct values of a column; nil if the expression is none or nothing is known.
   func distinctValues(_ expression: TypedExpression) -> Double? {
     guard let slot = expression.withoutRelabel.columnSlot, let (table, place) = tableColumn(slot) else { return nil }
-    let count = rows(table)
-    return table.uniquePlaces.contains(place) ? count : known(table)?.distinct(place)
+    if table.uniquePlaces.contains(place) { return rows(table) }
+    // Counting has a table looked at of which nothing is known. One that is partitioned has no rows to look at.
+    if !table.isPartitioned { _ = rows(table) }
+    return known(table)?.distinct(place)
   }
 
   /// The table and place of a slot that is a table's column.

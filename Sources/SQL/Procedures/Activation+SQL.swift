@@ -157,6 +157,11 @@ extension Activation {
       types.append(type)
       arguments.append(Datum(value))
     }
+    // Beside a trigger's transition tables a text may mean something else.
+    let key = session.transitionTables.isEmpty ? RepeatedStatements.Key(text: text, types: types) : nil
+    if let key, let known = session.dynamicStatements.find(key, settings: session.settings.generation) {
+      return (known, arguments, text)
+    }
     do throws(SQLError) {
       let parsed = try SQLParser.parse(text)
       guard parsed.count <= 1 else {
@@ -174,6 +179,7 @@ extension Activation {
       let statement = PreparedStatement(
         text: text, statement: parsed.first?.statement, position: 0, parameterTypes: types)
       statement.transitions = session.transitionTables
+      statement.dynamicKey = key
       switch statement.statement {
       case .explain?, .show?:
         let answer = try session.answer(of: statement, arguments, isVolatile: program.isVolatile)

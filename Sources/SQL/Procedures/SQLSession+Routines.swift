@@ -151,7 +151,9 @@ extension SQLSession {
     hasRun = true
     // A new snapshot forgets a cancellation that was meant for a wait before it.
     try checkInterrupt()
-    return try runner(prepared, for: values)
+    let runner = try runner(prepared, for: values)
+    if let key = prepared.dynamicKey.take() { dynamicStatements.note(key, prepared) }
+    return runner
   }
 
   private func checkInner(_ statement: Syntax.Statement, isVolatile: Bool) throws(SQLError) {

@@ -2,8 +2,8 @@ internal import Platform
 internal import Syntax
 internal import Values
 
-// What a client sends again and again under the same text: drivers that prepare nothing, and the unnamed statement of those
-// that prepare each time anew.
+// What comes again and again under the same text: from drivers that prepare nothing, as the unnamed statement of those that
+// prepare each time anew, and from EXECUTE in functions.
 //
 // From its second time on such a text keeps its plan, by the rules of a prepared statement, which makes it anew when tables,
 // their sizes or rights have changed. What a setting may have changed, or the time, is no constant of the plan: it is kept only
@@ -14,8 +14,8 @@ struct RepeatedStatements {
   struct Key: Hashable {
     let text: String
     let types: [SQLType]
-    let isSimple: Bool
-    let escapesStrings: Bool
+    var isSimple = false
+    var escapesStrings = false
 
     /// Strings are equal, too, where they compose their characters in other ways.
     func isSame(as other: Key) -> Bool { self == other && text.utf8.elementsEqual(other.text.utf8) }
@@ -27,9 +27,10 @@ struct RepeatedStatements {
     var lastUse: UInt64
   }
 
-  /// A plan takes some kilobytes, and there are many sessions.
-  private static let mostKept = 8
-  static let longestText = 4096
+  /// An application has dozens of statements. But a plan takes tens of kilobytes, and there may be thousands of sessions.
+  static var mostKept: Int { ProcessMemory.taken < ProcessMemory.limit / 4 ? 64 : 8 }
+  /// A mapper names all columns of all tables that it joins.
+  static let longestText = 16 << 10
 
   private var kept: [Kept] = []
   private var seen = SeenHashes()
@@ -57,7 +58,7 @@ struct RepeatedStatements {
     else { return }
     let hash = key.hashValue
     guard seen.repeats(hash), !statement.mayPass, !kept.contains(where: { $0.hash == hash }) else { return }
-    if kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
+    while kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
       kept.remove(at: oldest)
     }
     uses += 1
@@ -67,7 +68,7 @@ struct RepeatedStatements {
 
 /// Hashes of what came lately.
 struct SeenHashes {
-  private static let most = 32
+  private static let most = 256
   private var hashes: [Int] = []
   private var next = 0
 
@@ -77,5 +78,12 @@ struct SeenHashes {
     if hashes.count < Self.most { hashes.append(hash) } else { hashes[next] = hash }
     next = (next + 1) % Self.most
     return false
+  }
+}
+
+extension SQLSession {
+  /// Those that nobody has asked to be kept.
+  func forgetPlans() {
+    (repeated, dynamicStatements, sharedPlans) = (RepeatedStatements(), RepeatedStatements(), SharedPlans())
   }
 }

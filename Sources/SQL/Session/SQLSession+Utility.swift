@@ -172,7 +172,7 @@ extension SQLSession {
       stopListening()
       stopFollowing()
       prepared = [:]
-      (repeated, sharedPlans) = (RepeatedStatements(), SharedPlans())
+      forgetPlans()
       cursors = [:]
       currentValues = [:]
       lastSequence = nil
@@ -180,7 +180,7 @@ extension SQLSession {
       return "DISCARD ALL"
     case .plans:
       for statement in prepared.values { statement.runner = nil }
-      (repeated, sharedPlans) = (RepeatedStatements(), SharedPlans())
+      forgetPlans()
       return "DISCARD PLANS"
     case .sequences:
       currentValues = [:]

@@ -80,6 +80,8 @@ package final class SQLSession {
   var prepared: [String: PreparedStatement] = [:]
   @safe @exclusivity(unchecked) var repeated = RepeatedStatements()
   @safe @exclusivity(unchecked) var sharedPlans = SharedPlans()
+  /// Of EXECUTE in functions. Apart, because statements there have writers of their own.
+  var dynamicStatements = RepeatedStatements()
   /// Commits, and what else no rollback takes back: see `lastingChanges`.
   var unrevertedChanges: UInt64 = 0
   @safe @exclusivity(unchecked) var portals = Portals()

@@ -1,5 +1,6 @@
 internal import Platform
 internal import Syntax
+internal import Transactions
 internal import Values
 
 // Plans for simple queries that differ in their constants alone (StatementPattern.swift): what psql, psycopg2 and pgbench send.
@@ -21,8 +22,7 @@ struct SharedPlans {
     var lastUse: UInt64 = 0
     /// How many statements are planned themselves before it is tried again.
     var pause = 0
-    /// Whether some value may find very many rows by it.
-    var isGuess = false
+    var fitness = PlannedStatement.Fitness.certain
 
     init(_ pattern: StatementPattern, text: String) {
       (key, hash) = (pattern.key, pattern.hash)
@@ -35,7 +35,6 @@ struct SharedPlans {
     }
   }
 
-  private static let mostKept = 64
   /// From so many microseconds on, planning is next to nothing beside running.
   static let patience: Int64 = 20_000
 
@@ -59,7 +58,9 @@ struct SharedPlans {
       return nil
     }
     guard seen.repeats(pattern.hash), !ProcessMemory.isOver else { return nil }
-    if kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
+    while kept.count >= RepeatedStatements.mostKept,
+      let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse })
+    {
       kept.remove(at: oldest)
     }
     let plan = Plan(pattern, text: text)
@@ -89,14 +90,16 @@ extension SQLSession {
     }
     if runner !== known {
       guard runner.replanning == nil, !plan.statement.mayPass,
-        zip(pattern.constants, runner.plan.parameterTypes).allSatisfy({ $0.isSame(as: $1) }),
+        runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo),
         let fitness = runner.plan.fitness(database.statistics)
       else {
         plan.setAside()
         return nil
       }
-      plan.isGuess = fitness == .likely
+      plan.fitness = fitness
     }
+    // Who has read all of a table meets everybody who writes to it.
+    if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }
     guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
     prepared.shared = plan
     sharedPlans.runs += 1
@@ -109,7 +112,7 @@ extension SQLSession {
     return try? zip(constants, types).map { (constant, type) throws(SQLError) in
       switch constant {
       case .integer(let value): return .int(value)
-      case .text(let text), .integers(let text):
+      case .text(let text):
         let room = arena ?? Arena(initialBytes: 256)
         arena = room
         return try Bytes.with(text) { (bytes) throws(SQLError) in try parameter(bytes, type, isBinary: false, room) }
@@ -119,17 +122,9 @@ extension SQLSession {
 
   /// After the statement has run by its pattern's plan.
   func judge(_ plan: SharedPlans.Plan) {
-    if plan.isGuess, SlowStatements.roughClock() &- statementStart > SharedPlans.patience {
+    if plan.fitness != .certain, SlowStatements.roughClock() &- statementStart > SharedPlans.patience {
       plan.setAside()
     }
-  }
-}
-
-extension StatementPattern.Constant {
-  /// Whether it is the same value as a parameter of the type as it was where it stood.
-  fileprivate func isSame(as type: SQLType) -> Bool {
-    guard case .integers = self else { return type.id.readsAsConstantsDo }
-    return type.isArray && [.int2, .int4, .int8].contains(type.element)
   }
 }
 

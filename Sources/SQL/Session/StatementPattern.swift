@@ -8,8 +8,8 @@ internal import Values
 //
 // Only constants are taken out that mean the same as parameters: those that are stored, added to a column, or compared with
 // one in WHERE, also in that of a subquery there or in FROM. Elsewhere it may matter that two expressions are the same, as to
-// GROUP BY. A number has the type that its digits give it; a string gets its type as a parameter does. A list of integers is
-// one array, so that lists of all lengths have one pattern.
+// GROUP BY. A number has the type that its digits give it; a string gets its type as a parameter does. Lists are filled up, so that
+// those of similar lengths have one pattern, whose plan knows about how long they are.
 
 /// The pattern of a statement, and its own constants.
 struct StatementPattern {
@@ -22,18 +22,16 @@ struct StatementPattern {
     case integer(Int64)
     /// To be read as its parameter's type.
     case text(String)
-    /// The text of an array.
-    case integers(String)
   }
   private static let mostRows = 16
-  /// A plan for an array takes it for a short one.
-  private static let longestList = 100
+  private static let mostConstants = 512
+  private static let longestFilled = 128
 
   let key: Key
   let hash: Int
   let constants: [Constant]
 
-  /// Nil if it has no such constants.
+  /// Nil if it has no such constants, or very many.
   init?(_ statement: Syntax.Statement, text: String) {
     var taken = Taken()
     let pattern: Syntax.Statement
@@ -57,7 +55,7 @@ struct StatementPattern {
       pattern = .delete(delete)
     default: return nil
     }
-    guard !taken.constants.isEmpty, Self.isASCII(text, but: taken.constants) else { return nil }
+    guard 1...Self.mostConstants ~= taken.constants.count, Self.isASCII(text, but: taken.texts) else { return nil }
     key = Key(statement: pattern, types: taken.types)
     hash = key.hashValue
     constants = taken.constants
@@ -65,7 +63,7 @@ struct StatementPattern {
 
   /// Whether all that is beyond ASCII, or may be an escape for it, lies in the constants. Trees are compared as strings are, for
   /// which é is the same as e with an accent.
-  private static func isASCII(_ text: String, but constants: [Constant]) -> Bool {
+  private static func isASCII(_ text: String, but constants: [String]) -> Bool {
     func counts(_ text: String) -> SIMD2<Int> {
       var counts = SIMD2<Int>.zero
       for byte in text.utf8 {
@@ -76,7 +74,7 @@ struct StatementPattern {
     }
     var left = counts(text)
     if left == .zero { return true }
-    for case .text(let constant) in constants { left &-= counts(constant) }
+    for constant in constants { left &-= counts(constant) }
     return left == .zero
   }
 
@@ -84,6 +82,8 @@ struct StatementPattern {
   private struct Taken {
     var constants: [Constant] = []
     var types: [SQLType] = []
+    /// The strings among them, each as often as it is written.
+    var texts: [String] = []
 
     mutating func constant(_ expression: Syntax.Expression) -> Syntax.Expression {
       switch expression.kind {
@@ -93,6 +93,7 @@ struct StatementPattern {
         types.append(value.map { Int32(exactly: $0) == nil ? .int8 : .int4 } ?? .numeric)
       case .string(let text):
         constants.append(.text(text))
+        texts.append(text)
         types.append(.unknown)
       case .cast(let operand, let type, let form):
         guard case .string = operand.kind else { return expression }
@@ -107,20 +108,16 @@ struct StatementPattern {
       return Syntax.Expression(.parameter(constants.count), expression.position)
     }
 
-    /// `column = ANY ($1)`; nil unless all are integers.
-    private mutating func among(_ column: Syntax.Expression, _ list: [Syntax.Expression]) -> Syntax.Expression.Kind? {
-      guard 1...StatementPattern.longestList ~= list.count else { return nil }
-      var text = "{"
-      for item in list {
-        guard case .number(let digits) = item.kind, Int64(digits) != nil else { return nil }
-        if text.utf8.count > 1 { text += "," }
-        text += digits
+    /// A list of which any may be equal, with its last constant repeated up to a power of two.
+    private mutating func alternatives(_ list: [Syntax.Expression]) -> [Syntax.Expression] {
+      var items = list.map { constant($0) }
+      guard let last = list.last, last.isLiteral else { return items }
+      let written = texts.count
+      while items.count.nonzeroBitCount > 1, items.count < StatementPattern.longestFilled {
+        items.append(constant(last))
       }
-      constants.append(.integers(text + "}"))
-      types.append(.unknown)
-      let array = Syntax.Expression(.parameter(constants.count), list[0].position)
-      return .quantified(
-        .init(left: column, comparison: .op(.init(symbol: "=")), quantifier: .any, source: .array(array)))
+      texts.removeLast(texts.count - written)
+      return items
     }
 
     mutating func query(_ query: Syntax.Query) -> Syntax.Query {
@@ -168,11 +165,13 @@ struct StatementPattern {
         changed.kind = .like(like)
       case .inList(let column, let list, false):
         guard case .column = column.kind else { break }
-        changed.kind = among(column, list) ?? .inList(column, list.map { constant($0) }, negated: false)
-      case .quantified(let any) where any.quantifier == .any && any.comparison == .op(.init(symbol: "=")):
-        guard case .column = any.left.kind, case .array(let array) = any.source, case .array(let list) = array.kind
+        changed.kind = .inList(column, alternatives(list), negated: false)
+      case .quantified(var any) where any.quantifier == .any && any.comparison == .op(.init(symbol: "=")):
+        guard case .column = any.left.kind, case .array(let array) = any.source, case .array(let list) = array.kind,
+          list.allSatisfy({ if case .number = $0.kind { true } else { false } })
         else { break }
-        changed.kind = among(any.left, list) ?? changed.kind
+        any.source = .array(Syntax.Expression(.array(alternatives(list)), array.position))
+        changed.kind = .quantified(any)
       case .between(var between):
         guard case .column = between.operand.kind, !between.symmetric else { break }
         (between.low, between.high) = (constant(between.low), constant(between.high))
@@ -212,6 +211,14 @@ struct StatementPattern {
 }
 
 extension Syntax.Expression {
+  fileprivate var isLiteral: Bool {
+    switch kind {
+    case .number, .string: true
+    case .cast(let operand, _, _): if case .string = operand.kind { true } else { false }
+    default: false
+    }
+  }
+
   /// Whether it is a column, perhaps cast or in one case.
   fileprivate var isOfColumn: Bool {
     var inner = self

@@ -121,20 +121,66 @@ import Testing
     #expect(session.sharedPlanRuns == 0)
   }
 
-  @Test func listsOfAllLengthsShareAPlan() throws {
+  @Test func listsOfSimilarLengthsShareAPlan() throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 9)")
-    for length in 1...5 {
+    for length in 1...8 {
       let list = (1...length).map { "\($0 * 2)" }.joined(separator: ", ")
       #expect(session.lines("SELECT count(*) FROM t WHERE id IN (\(list))") == ["count", "\(min(length, 4))"])
     }
+    // Those of 4, and of 6 to 8.
     #expect(session.sharedPlanRuns == 4)
+  }
+
+  @Test func serializableTransactionsReadNoMoreByASharedPlan() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE kind (id int); INSERT INTO kind VALUES (1), (2);
+      CREATE TABLE t (id int PRIMARY KEY, kind int); INSERT INTO t SELECT i, 1 FROM generate_series(1, 9) i
+      """)
+    for level in ["SERIALIZABLE", "READ COMMITTED"] {
+      _ = session.lines("BEGIN ISOLATION LEVEL \(level)")
+      for id in 1...3 { _ = session.lines("SELECT * FROM t JOIN kind k ON k.id = t.kind WHERE t.id = \(id)") }
+      #expect((session.sharedPlanRuns == 0) == (level == "SERIALIZABLE"))
+      _ = session.lines("COMMIT")
+    }
+  }
+
+  /// Their product would be a hundred million keys.
+  @Test func severalListsAreNotMultiplied() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      "CREATE TABLE t (a int, b int, c int, d int, PRIMARY KEY (a, b, c, d)); INSERT INTO t VALUES (5, 5, 5, 5)")
+    for form in ["# IN (?)", "# = ANY (ARRAY[?])"] {
+      for first in 0..<3 {
+        let list = (first..<100).map(String.init).joined(separator: ",")
+        let parts = ["a", "b", "c", "d"].map { form.replacing("#", with: $0).replacing("?", with: list) }
+        #expect(session.lines("SELECT a FROM t WHERE \(parts.joined(separator: " AND "))") == ["a", "5"])
+      }
+    }
+  }
+
+  @Test func partitionsAreChosenByEachStatementsConstants() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, n int) PARTITION BY RANGE (id); CREATE TABLE rest PARTITION OF t DEFAULT;
+      CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (3); CREATE TABLE high PARTITION OF t FOR VALUES FROM (5) TO (8);
+      INSERT INTO t SELECT i, 0 FROM generate_series(0, 9) i
+      """)
+    for id in 0...9 {
+      #expect(session.lines("UPDATE t SET n = \(id * 2) WHERE id = \(id)") == ["UPDATE 1"])
+      #expect(session.lines("SELECT n FROM t WHERE id = \(id)") == ["n", "\(id * 2)"])
+    }
+    #expect(session.sharedPlanRuns == 18)
   }
 
   /// A tenant who has half of the rows needs another join than the others.
   @Test(arguments: [
     ("c.even = #", true), ("c.even = # AND c.state <> 'x#'", true), ("c.skewed = #", false), ("c.few = #", false),
-    ("c.even > #", false),
+    ("c.even > #", false), ("c.even = # AND EXISTS (SELECT FROM c d WHERE d.even = c.id AND d.p > #)", true),
+    ("c.even = # AND EXISTS (SELECT FROM c d WHERE d.even = c.id AND d.skewed > #)", false),
   ])
   func joinsAreSharedWhereNoValueStandsOut(_ condition: String, _ isShared: Bool) throws {
     let session = try TestSQL().session()

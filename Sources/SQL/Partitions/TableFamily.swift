@@ -1,0 +1,59 @@
+internal import Synchronization
+internal import Values
+
+/// A table with all that lie below it. Made once for a catalog: a statement that finds one row must not look at a thousand
+/// partitions.
+final class TableFamily: Sendable {
+  /// The tables in which its rows lie, parents before their children.
+  let members: [TableDescriptor]
+  let byStorage: [UInt32: TableDescriptor]
+  let byID: [ObjectID: TableDescriptor]
+  /// The others, the table itself among them if it is partitioned.
+  let partitioned: [TableDescriptor]
+  let hasTriggers: Bool
+  /// The table's columns, by place, by which any of them is partitioned; nil where an expression is.
+  private let partitioningPlaces: Set<Int>?
+  /// Those that are part of a unique key of any member.
+  private let keyPlaces: Set<Int>?
+
+  fileprivate init(_ table: TableDescriptor, _ catalog: CatalogSnapshot) {
+    let all = [table] + catalog.descendants(of: table)
+    members = all.filter { !$0.isPartitioned }
+    partitioned = all.filter(\.isPartitioned)
+    byStorage = Dictionary(members.map { ($0.storage.rawValue, $0) }, uniquingKeysWith: { first, _ in first })
+    byID = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0) })
+    hasTriggers = all.contains { catalog.triggers[$0.id] != nil }
+    func places(_ tables: [TableDescriptor], _ keys: (TableDescriptor) -> [IndexKey]) -> Set<Int>? {
+      var places: Set<Int> = []
+      for other in tables {
+        for key in keys(other) {
+          guard let column = key.column else { return nil }
+          // A child may have columns of its own.
+          if let number = table.column(column, of: other) { places.insert(number - 1) }
+        }
+      }
+      return places
+    }
+    partitioningPlaces = places(partitioned) { $0.partitionKey?.parts ?? [] }
+    keyPlaces = places(members) { $0.indexes.filter(\.isUnique).flatMap(\.keys) }
+  }
+
+  /// Whether an update of `places` may move rows from one partition to another.
+  func movesRows(_ places: some Sequence<Int>) -> Bool { partitioningPlaces?.isDisjoint(with: places) != true }
+
+  /// Whether it may do that, or change keys.
+  func changesKey(_ places: [Int]) -> Bool { movesRows(places) || keyPlaces?.isDisjoint(with: places) != true }
+}
+
+extension CatalogSnapshot {
+  /// Nil if all rows of the table lie in itself.
+  func family(of table: TableDescriptor) -> TableFamily? {
+    guard hasMembers(table) else { return nil }
+    // A definition at work may have another description than the catalog.
+    guard tables[table.id] === table else { return TableFamily(table, self) }
+    if let known = families.withLock({ $0[table.id] }) { return known }
+    let family = TableFamily(table, self)
+    families.withLock { $0[table.id] = family }
+    return family
+  }
+}
