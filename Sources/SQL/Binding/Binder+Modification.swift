@@ -165,9 +165,10 @@ extension Binder {
       }
       try checkCount(row.count, columns, insert, target) { row[$0].position }
       var values: [TypedExpression?] = []
-      for (index, (column, expression)) in zip(columns, row).enumerated() {
-        if index < insert.columns.count { try refuseDefault(expression, insert.columns[index]) }
-        values.append(try given(expression, column, insert.overriding, scope, .insert))
+      values.reserveCapacity(row.count)
+      for index in row.indices {
+        if index < insert.columns.count { try refuseDefault(row[index], insert.columns[index]) }
+        values.append(try given(row[index], columns[index], insert.overriding, scope, .insert))
       }
       return values
     }
@@ -188,7 +189,7 @@ extension Binder {
     var bound = ConstantRows(types: used.map(\.type))
     func append(_ row: [Syntax.Expression]) throws(SQLError) -> [TypedExpression] {
       let values = try bind(row)
-      return zip(used, values).map { $1 ?? defaults[$0.place] }
+      return values.indices.map { values[$0] ?? defaults[used[$0].place] }
     }
     for part in rows.parts {
       switch part {

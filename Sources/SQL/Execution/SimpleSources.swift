@@ -19,15 +19,25 @@ final class EmptySource: RowSource {
 
 /// The rows of VALUES.
 final class ValuesSource: EvaluatingSource {
-  private let rows: [[CompiledExpression]]
+  /// Row after row; nil for a constant, which is at the same place of `constants`.
+  private let cells: [CompiledExpression?]
+  private let constants: ConstantPool
+  private let count: Int
   private let slots: [FrameSlot]
   private var row = 0
 
   init(_ state: ExecutionState, _ rows: [[TypedExpression]], _ slots: [FrameSlot]) throws(SQLError) {
-    var compiled: [[CompiledExpression]] = []
-    compiled.reserveCapacity(rows.count)
-    for row in rows { compiled.append(try compile(row)) }
-    self.rows = compiled
+    var cells: [CompiledExpression?] = []
+    var constants: [Datum] = []
+    for row in rows {
+      for cell in row.prefix(slots.count) {
+        cells.append(cell.constantValue == nil ? try CompiledExpression(cell) : nil)
+        constants.append(cell.constantValue ?? .null)
+      }
+    }
+    self.cells = cells
+    self.constants = ConstantPool(constants)
+    count = rows.count
     self.slots = slots
     super.init(state)
   }
@@ -36,11 +46,13 @@ final class ValuesSource: EvaluatingSource {
     row = 0
   }
   override func next() throws(SQLError) -> Bool {
-    guard row < rows.count else { return false }
+    guard row < count else { return false }
     try tick()
     arena.reset()
-    let expressions = rows[row]
-    for index in slots.indices { frame[slots[index]] = unsafe try expressions[index].value(frame, &context) }
+    for index in slots.indices {
+      let place = row * slots.count + index
+      frame[slots[index]] = unsafe try cells[place]?.value(frame, &context) ?? constants[place]
+    }
     row += 1
     return true
   }

@@ -37,7 +37,7 @@ extension PlannedStatement {
     guard isPlain, scans.count <= Self.mostScans else { return nil }
     if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
     if scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) { return .likely }
-    guard roots.reduce(0, { $0 + $1.cost }) <= Self.mostCost,
+    guard roots.reduce(0, { $0 + $1.cost }) <= max(Self.mostCost, Double(scans.count) * Replanning.planningCost),
       scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, statistics) })
     else { return nil }
     return scans.allSatisfy(\.plan.path.hasBounds) ? .likely : .withWholeTables

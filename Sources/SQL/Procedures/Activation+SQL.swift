@@ -27,9 +27,17 @@ extension Activation {
         try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
         return renew()
       }
-      guard let into else { return try runForEffect(prepared, statement, isDynamic: isDynamic, arguments) }
-      try run(prepared, statement, into, arguments)
-    } catch { throw Activation.attributed(error, to: text) }
+      let runner: StatementRunner
+      var arguments = arguments
+      if let given = arguments {
+        let found = try session.innerRunner(dynamic: prepared, given, isVolatile: program.isVolatile)
+        (runner, arguments) = (found.runner, found.values)
+      } else {
+        runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
+      }
+      guard let into else { return try runForEffect(runner, statement, isDynamic: isDynamic, arguments) }
+      try run(runner, statement, into, arguments)
+    } catch { throw Activation.attributed(prepared.placed(error), to: text) }
   }
 
   /// The error of a statement within the function: with its text, and the position in it if there is one.
@@ -45,10 +53,8 @@ extension Activation {
   }
 
   private func runForEffect(
-    _ prepared: PreparedStatement, _ statement: Syntax.Statement, isDynamic: Bool, _ arguments: [Datum]?
+    _ runner: StatementRunner, _ statement: Syntax.Statement, isDynamic: Bool, _ arguments: [Datum]?
   ) throws(SQLError) {
-    let runner = try session.innerRunner(
-      prepared, for: arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     // What EXECUTE gives is thrown away; a plain SELECT is probably a mistake.
     if runner.returnsRows, !isDynamic {
       throw SQLError(
@@ -67,12 +73,10 @@ extension Activation {
   }
 
   private func run(
-    _ prepared: PreparedStatement, _ statement: Syntax.Statement, _ into: Step.IntoStep, _ arguments: [Datum]?
+    _ runner: StatementRunner, _ statement: Syntax.Statement, _ into: Step.IntoStep, _ arguments: [Datum]?
   ) throws(SQLError) {
     var isQuery = false
     if case .query = statement { isQuery = true }
-    let runner = try session.innerRunner(
-      prepared, for: arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     guard runner.returnsRows else {
       throw SQLError(.syntaxError, "INTO used with a command that cannot return data")
     }
@@ -159,7 +163,7 @@ extension Activation {
     }
     // Beside a trigger's transition tables a text may mean something else.
     let key = session.transitionTables.isEmpty ? RepeatedStatements.Key(text: text, types: types) : nil
-    if let key, let known = session.dynamicStatements.find(key, settings: session.settings.generation) {
+    if let key, let known = session.dynamicStatements.find(key, settings: session.settings.meaning) {
       return (known, arguments, text)
     }
     do throws(SQLError) {
@@ -180,6 +184,11 @@ extension Activation {
         text: text, statement: parsed.first?.statement, position: 0, parameterTypes: types)
       statement.transitions = session.transitionTables
       statement.dynamicKey = key
+      if key != nil, types.isEmpty, text.utf8.count <= RepeatedStatements.longestText, let only = parsed.first,
+        only.parameterCount == 0
+      {
+        statement.pattern = StatementPattern(only.statement, text: text)
+      }
       switch statement.statement {
       case .explain?, .show?:
         let answer = try session.answer(of: statement, arguments, isVolatile: program.isVolatile)

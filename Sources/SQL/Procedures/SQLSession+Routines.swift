@@ -138,6 +138,21 @@ extension SQLSession {
   func innerRunner(
     _ prepared: PreparedStatement, for values: ParameterValues, isVolatile: Bool
   ) throws(SQLError) -> StatementRunner {
+    try beginInner(prepared, isVolatile: isVolatile)
+    return try keptRunner(prepared, for: values)
+  }
+
+  /// The same for EXECUTE, with the values that it is to run with: its constants where it shares the plan of others.
+  func innerRunner(
+    dynamic prepared: PreparedStatement, _ arguments: [Datum], isVolatile: Bool
+  ) throws(SQLError) -> (runner: StatementRunner, values: [Datum]) {
+    try beginInner(prepared, isVolatile: isVolatile)
+    prepared.shared = nil
+    if let shared = try sharedRunner(prepared) { return shared }
+    return (try keptRunner(prepared, for: .given(arguments)), arguments)
+  }
+
+  private func beginInner(_ prepared: PreparedStatement, isVolatile: Bool) throws(SQLError) {
     switch prepared.statement {
     case .query?, .insert?, .update?, .delete?, .merge?: break
     default:
@@ -151,6 +166,11 @@ extension SQLSession {
     hasRun = true
     // A new snapshot forgets a cancellation that was meant for a wait before it.
     try checkInterrupt()
+  }
+
+  private func keptRunner(_ prepared: PreparedStatement, for values: ParameterValues) throws(SQLError)
+    -> StatementRunner
+  {
     let runner = try runner(prepared, for: values)
     if let key = prepared.dynamicKey.take() { dynamicStatements.note(key, prepared) }
     return runner

@@ -84,6 +84,7 @@ struct SeenHashes {
 extension SQLSession {
   /// Those that nobody has asked to be kept.
   func forgetPlans() {
-    (repeated, dynamicStatements, sharedPlans) = (RepeatedStatements(), RepeatedStatements(), SharedPlans())
+    (repeated, sharedPlans) = (RepeatedStatements(), SharedPlans())
+    (dynamicStatements, dynamicPlans) = (RepeatedStatements(), SharedPlans())
   }
 }

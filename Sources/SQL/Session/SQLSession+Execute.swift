@@ -18,7 +18,7 @@ extension SQLSession {
     startClock()
     let key = RepeatedStatements.Key(
       text: text, types: [], isSimple: true, escapesStrings: settings.frequent.escapesStrings)
-    if let known = repeated.find(key, settings: settings.generation) {
+    if let known = repeated.find(key, settings: settings.meaning) {
       try run(known, [], sink, mayDefer: true)
       return try endQuery()
     }
@@ -93,12 +93,11 @@ extension SQLSession {
       if start != 0 { keepFigures(prepared, tag, since: start) }
     } catch {
       // What was cut off in the middle keeps its memory and its files as long as its plan is kept.
-      if stop.isRaised { prepared.runner = nil }
-      var told = settled(error)
-      if let shared = prepared.shared {
-        if stop.isRaised { shared.statement.runner = nil }
-        told.position = told.position.flatMap { prepared.pattern?.position($0, in: shared.key.statement) }
+      if stop.isRaised {
+        prepared.runner = nil
+        prepared.shared?.statement.runner = nil
       }
+      let told = prepared.placed(settled(error))
       statementFailed()
       throw told
     }
@@ -250,7 +249,7 @@ extension SQLSession {
         prepared.user = user
         prepared.appliesPolicies = appliesPolicies
         prepared.settingsGeneration = settings.generation
-        prepared.plannedSettings = settings.generation
+        prepared.plannedSettings = settings.meaning
       }
       return runner
     }

@@ -105,7 +105,7 @@ extension SQLSession {
   private func makeUnnamed(_ text: String, _ types: [SQLType]) throws(SQLError) -> PreparedStatement {
     let key = RepeatedStatements.Key(
       text: text, types: types, isSimple: false, escapesStrings: settings.frequent.escapesStrings)
-    if block != .failed, let known = repeated.find(key, settings: settings.generation) {
+    if block != .failed, let known = repeated.find(key, settings: settings.meaning) {
       known.isResultFixed = false
       try inTransaction { () throws(SQLError) in _ = try self.runner(known) }
       return known

@@ -31,7 +31,7 @@ struct Replanning {
   private var waited = 0
 
   /// Planning takes about as long as reading so many rows, for each table.
-  private static let planningCost = 1000.0
+  static let planningCost = 1000.0
 
   /// Nil where the plan is good for all values.
   init?(_ plan: PlannedStatement) {

@@ -82,6 +82,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var sharedPlans = SharedPlans()
   /// Of EXECUTE in functions. Apart, because statements there have writers of their own.
   var dynamicStatements = RepeatedStatements()
+  var dynamicPlans = SharedPlans()
   /// Commits, and what else no rollback takes back: see `lastingChanges`.
   var unrevertedChanges: UInt64 = 0
   @safe @exclusivity(unchecked) var portals = Portals()

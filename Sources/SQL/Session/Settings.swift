@@ -209,6 +209,9 @@ struct Settings: Sendable {
   }
   /// Another number after each change.
   private(set) var generation: UInt64 = 0
+  /// Another number after each change by which a statement's text may mean something else. Many applications set a tenant, a
+  /// role or a time limit in each transaction.
+  private(set) var meaning: UInt64 = 0
   private var known: Frequent?
   private var initial: [String: String]
 
@@ -435,14 +438,29 @@ struct Settings: Sendable {
     return "\(number)\(unit)"
   }
 
-  mutating func set(_ name: String, _ value: String) { values[name.lowercased()] = value }
+  /// What no plan depends on, as none does on settings with a dot; or kept plans compare by themselves: role and path.
+  private static let besideMeaning: Set<String> = [
+    "application_name", "idle_in_transaction_session_timeout", "idle_session_timeout", "lock_timeout", "role",
+    "search_path", "statement_timeout", "synchronous_commit", "work_mem",
+  ]
+  private static func hasMeaning(_ name: String) -> Bool {
+    !name.utf8.contains(UInt8(ascii: ".")) && !besideMeaning.contains(name)
+  }
+
+  private mutating func store(_ name: String, _ value: String?) {
+    if Self.hasMeaning(name), values[name] != value { meaning &+= 1 }
+    values[name] = value
+  }
+
+  mutating func set(_ name: String, _ value: String) { store(name.lowercased(), value) }
   mutating func reset(_ name: String) {
     let name = name.lowercased()
-    values[name] = initial[name] ?? (isOwn(name) ? "" : nil)
+    store(name, initial[name] ?? (isOwn(name) ? "" : nil))
   }
   /// A setting of an application's own that was once set is there to the session's end, and empty where it has no value.
   mutating func restore(_ values: [String: String]) {
     let own = self.values.keys.filter { values[$0] == nil && isOwn($0) }
+    if self.values.contains(where: { values[$0.key] != $0.value && Self.hasMeaning($0.key) }) { meaning &+= 1 }
     self.values = values
     for name in own { self.values[name] = initial[name] ?? "" }
   }
@@ -453,7 +471,7 @@ struct Settings: Sendable {
   /// What RESET goes back to.
   mutating func setInitial(_ name: String, _ value: String) {
     initial[name.lowercased()] = value
-    values[name.lowercased()] = value
+    set(name, value)
   }
 
   /// The schemas of search_path, without those that stand for nothing.

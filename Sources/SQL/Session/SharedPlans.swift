@@ -3,7 +3,8 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-// Plans for simple queries that differ in their constants alone (StatementPattern.swift): what psql, psycopg2 and pgbench send.
+// Plans for simple queries that differ in their constants alone (StatementPattern.swift): what psql, psycopg2 and pgbench send,
+// and what functions put together for EXECUTE.
 // Planning a statement that finds one row takes several times as long as running it.
 //
 // 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the very
@@ -70,16 +71,28 @@ struct SharedPlans {
   }
 }
 
+extension PreparedStatement {
+  /// An error of its run, with the place in its own text where it has run by another's plan.
+  func placed(_ error: SQLError) -> SQLError {
+    guard let shared else { return error }
+    var told = error
+    told.position = error.position.flatMap { pattern?.position($0, in: shared.key.statement) }
+    return told
+  }
+}
+
 extension SQLSession {
   /// How many statements have run by the plan of their pattern.
   package var sharedPlanRuns: Int { sharedPlans.runs }
 
   /// The runner of the statement's pattern, and its constants as parameters; nil if it is to be planned itself.
   func sharedRunner(_ prepared: PreparedStatement) throws(SQLError) -> (runner: StatementRunner, values: [Datum])? {
+    let isDynamic = !prepared.isSimple
     guard let pattern = prepared.pattern, prepared.runner == nil, localCatalog == nil,
-      let plan = sharedPlans.plan(for: pattern, text: prepared.text)
+      let plan = isDynamic
+        ? dynamicPlans.plan(for: pattern, text: prepared.text) : sharedPlans.plan(for: pattern, text: prepared.text)
     else { return nil }
-    if plan.statement.plannedSettings != settings.generation { plan.statement.runner = nil }
+    if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
     let known = plan.statement.runner
     let runner: StatementRunner
     do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
@@ -91,7 +104,9 @@ extension SQLSession {
     if runner !== known {
       guard runner.replanning == nil, !plan.statement.mayPass,
         runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo),
-        let fitness = runner.plan.fitness(database.statistics)
+        let fitness = runner.plan.fitness(database.statistics),
+        // Statements in functions have no clock of their own to be judged by.
+        fitness == .certain || !isDynamic
       else {
         plan.setAside()
         return nil
@@ -103,7 +118,7 @@ extension SQLSession {
     guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
     prepared.shared = plan
     sharedPlans.runs += 1
-    prepared.plannedSettings = settings.generation
+    prepared.plannedSettings = settings.meaning
     return (runner, values)
   }
 

@@ -7,7 +7,7 @@ internal import Values
 //   UPDATE t SET n = n + 5 WHERE id = 7 LIMIT 1    ─▶    UPDATE t SET n = n + $1 WHERE id = $2 LIMIT 1,  int4 5, int4 7
 //
 // Only constants are taken out that mean the same as parameters: those that are stored, added to a column, or compared with
-// one in WHERE, also in that of a subquery there or in FROM. Elsewhere it may matter that two expressions are the same, as to
+// one in WHERE or ON, also those of queries within. Elsewhere it may matter that two expressions are the same, as to
 // GROUP BY. A number has the type that its digits give it; a string gets its type as a parameter does. Lists are filled up, so that
 // those of similar lengths have one pattern, whose plan knows about how long they are.
 
@@ -121,11 +121,26 @@ struct StatementPattern {
     }
 
     mutating func query(_ query: Syntax.Query) -> Syntax.Query {
-      guard case .select(var select) = query.body, !StackGuard.isLow else { return query }
-      for place in select.from.indices { select.from[place] = reference(select.from[place]) }
-      select.condition = select.condition.map { condition($0) }
+      if StackGuard.isLow { return query }
       var changed = query
-      changed.body = .select(select)
+      for (place, table) in (query.with?.tables ?? []).enumerated() {
+        if case .query(let inner) = table.statement {
+          changed.with?.tables[place].statement = .query(self.query(inner))
+        }
+      }
+      switch query.body {
+      case .select(var select):
+        for place in select.targets.indices where select.targets[place].expression.isQuery {
+          select.targets[place].expression = condition(select.targets[place].expression)
+        }
+        for place in select.from.indices { select.from[place] = reference(select.from[place]) }
+        select.condition = select.condition.map { condition($0) }
+        changed.body = .select(select)
+      case .setOperation(var operation):
+        (operation.left, operation.right) = (self.query(operation.left), self.query(operation.right))
+        changed.body = .setOperation(operation)
+      case .values, .table: break
+      }
       return changed
     }
 
@@ -137,6 +152,7 @@ struct StatementPattern {
       case .join(var join) where !StackGuard.isLow:
         join.left = self.reference(join.left)
         join.right = self.reference(join.right)
+        if case .on(let on) = join.condition { join.condition = .on(condition(on)) }
         return .join(join)
       default: return reference
       }
@@ -157,6 +173,7 @@ struct StatementPattern {
       case .or(let parts): changed.kind = .or(parts.map { self.condition($0) })
       case .not(let part): changed.kind = .not(self.condition(part))
       case .exists(let inner): changed.kind = .exists(query(inner))
+      case .subquery(let inner): changed.kind = .subquery(query(inner))
       case .inQuery(let left, let inner, let negated): changed.kind = .inQuery(left, query(inner), negated: negated)
       case .binary(let sign, let column, let other) where Intrinsic.Comparison(symbol: sign.symbol) != nil:
         if column.isOfColumn { changed.kind = .binary(sign, column, constant(other)) }
@@ -211,6 +228,13 @@ struct StatementPattern {
 }
 
 extension Syntax.Expression {
+  fileprivate var isQuery: Bool {
+    switch kind {
+    case .exists, .subquery: true
+    default: false
+    }
+  }
+
   fileprivate var isLiteral: Bool {
     switch kind {
     case .number, .string: true

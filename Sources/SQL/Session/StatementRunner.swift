@@ -231,7 +231,7 @@ package final class PreparedStatement {
   var isFromSQL = false
   /// Sent as a simple query: no values come with it.
   var isSimple = false
-  /// Of a simple query: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
+  /// Of a simple query or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
   var pattern: StatementPattern?
   var shared: SharedPlans.Plan?
   /// Of EXECUTE in a function, until it is planned: what it may be kept under.
@@ -241,7 +241,7 @@ package final class PreparedStatement {
   var transitions: [String: SetFunction] = [:]
   /// Whether its plan has a constant that may be another one tomorrow.
   var mayPass = false
-  /// The settings under which it was planned.
+  /// `Settings.meaning` when it was planned.
   var plannedSettings = UInt64.max
   /// What tables were like then: their marks, and the count of changes for which those were last found to be the same.
   var tableMarks: [ObjectID: UInt64] = [:]

@@ -33,6 +33,11 @@ import Testing
     "SELECT * FROM t a JOIN (SELECT * FROM t WHERE id = # AND v <> ?) b ON a.id = b.id + 1",
     "SELECT * FROM t a WHERE id = # AND EXISTS (SELECT FROM t WHERE id = a.id - 1 AND v = ?)",
     "UPDATE t SET v = (SELECT v FROM t WHERE id = # AND v >= ?) WHERE id IN (SELECT id FROM t WHERE id = #) RETURNING *",
+    "WITH w AS (SELECT * FROM t WHERE id = # AND v < ?) SELECT * FROM w, w x WHERE w.id <> #",
+    "WITH w AS NOT MATERIALIZED (SELECT * FROM t WHERE id = # AND v < ?) SELECT * FROM w, w x",
+    "SELECT id FROM t WHERE id = # UNION SELECT id FROM t WHERE id = # AND v = ? ORDER BY 1",
+    "SELECT EXISTS (SELECT FROM t WHERE id = # AND v = ?), (SELECT v FROM t WHERE id = #)",
+    "SELECT * FROM t a LEFT JOIN t b ON b.id = a.id + 1 AND b.v >= ? WHERE a.id = #",
     "SELECT v > ? AS is FROM t WHERE id = # GROUP BY ROLLUP (v > ?), v ORDER BY 1",
   ]
   private static let changes = [
@@ -62,11 +67,14 @@ import Testing
       """
     #expect(sharing.lines(setup) == forgetting.lines(setup))
     for _ in 0..<100 {
-      let (statement, constants) = (one(Self.statements), one(Self.constants))
+      let (statement, constants, isDynamic) = (one(Self.statements), one(Self.constants), random.below(4) == 0)
       for _ in 0..<8 {
         var text = random.below(60) == 0 ? one(Self.changes) : statement
         while let place = text.firstIndex(of: "#") { text.replaceSubrange(place...place, with: "\(random.below(14))") }
         while let place = text.firstIndex(of: "?") { text.replaceSubrange(place...place, with: one(constants)) }
+        if isDynamic, text.hasPrefix("SELECT") || text.hasSuffix("*") {
+          text = "DO $d$ DECLARE r record; BEGIN EXECUTE $q$\(text)$q$ INTO r; RAISE NOTICE '%', r; END $d$"
+        }
         _ = forgetting.lines("DISCARD PLANS")
         #expect(answer(sharing, text) == answer(forgetting, text), "\(Self.columns[column]): \(text)")
       }
@@ -90,6 +98,30 @@ import Testing
     #expect(session.lines("SELECT id FROM t WHERE id = 3") == ["id", "3"])
     _ = session.lines("RESET ROLE; REVOKE SELECT ON t FROM reader; SET ROLE reader")
     #expect(session.lines("SELECT id FROM t WHERE id = 3") == ["ERROR 42501: permission denied for table t"])
+  }
+
+  @Test func whatTransactionsSetForThemselvesIsSeen() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.t (id int PRIMARY KEY, v text); CREATE TABLE b.t (LIKE a.t INCLUDING ALL);
+      INSERT INTO a.t VALUES (1, 'a'), (2, 'a'); INSERT INTO b.t VALUES (1, 'b'), (2, 'b')
+      """)
+    for (round, schema) in ["a", "a", "a", "b", "b", "a"].enumerated() {
+      _ = session.lines("BEGIN; SET LOCAL search_path = \(schema); SET LOCAL app.tenant = \(round)")
+      for id in 1...2 {
+        let text = "SELECT v || current_setting('app.tenant') AS v FROM t WHERE id = \(id)"
+        #expect(session.lines(text) == ["v", "\(schema)\(round)"])
+      }
+      _ = session.lines(round % 2 == 0 ? "COMMIT" : "ROLLBACK")
+    }
+    for end in ["COMMIT", "ROLLBACK"] {
+      let text = "SELECT extract(month FROM '01/02/2026'::date) AS month"
+      _ = session.lines("BEGIN; SET LOCAL datestyle = 'DMY'")
+      for _ in 0..<3 { #expect(session.lines(text) == ["month", "2"]) }
+      _ = session.lines(end)
+      #expect(session.lines(text) == ["month", "1"])
+    }
   }
 
   @Test func whatLooksAlikeOrPassesIsNotKept() throws {
