@@ -99,3 +99,8 @@ SELECT count(*) FROM purchase p LEFT JOIN buyer b ON b.id = p.buyer LEFT JOIN co
 SELECT a.attname, format_type(a.atttypid, a.atttypmod), pg_get_expr(d.adbin, d.adrelid), a.attnotnull FROM pg_attribute a
 LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum LEFT JOIN pg_type t ON t.oid = a.atttypid
 WHERE a.attrelid = 'line'::regclass AND a.attnum > 0 ORDER BY a.attnum;
+
+-- 31 a few rows of WITH that are read twice
+WITH own AS (SELECT id, total FROM purchase WHERE buyer = 10),
+worth AS (SELECT purchase, sum(price) AS s FROM line WHERE purchase IN (SELECT id FROM own) GROUP BY 1)
+SELECT own.id, own.total, worth.s FROM own JOIN worth ON worth.purchase = own.id ORDER BY 1;

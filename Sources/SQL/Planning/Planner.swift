@@ -17,7 +17,7 @@ final class Planner {
   let rowCount: (TableDescriptor) -> Double
   let statistics: StatisticsStore
   /// The samples of tables that were asked for, by table and by where its columns begin.
-  private var samples: [ObjectID: [FrameSlot: SampledTable?]] = [:]
+  var samples: [ObjectID: [FrameSlot: SampledTable?]] = [:]
   /// What the store has said, which all sessions ask.
   private var found: [ObjectID: TableStatistics] = [:]
   /// Row counts asked for already.
@@ -37,6 +37,11 @@ final class Planner {
   var comparesParameters = false
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
+  /// The common tables that are planned, and how many are being so, one for the other.
+  var commonTables: [Int: PlannedCommonTable] = [:]
+  var commonDepth = 0
+  /// By where their columns begin.
+  private(set) lazy var scannedTables = binder.scannedTables.sorted { $0.base < $1.base }
   private var meter = StopMeter()
 
   /// - Parameter rowCount: the rows of a table of which nothing is known.
@@ -68,7 +73,7 @@ final class Planner {
     static let pair = 2.5
   }
 
-  private func known(_ table: TableDescriptor) -> TableStatistics? {
+  func known(_ table: TableDescriptor) -> TableStatistics? {
     if let known = found[table.storage] { return known }
     let known = statistics.find(table.storage)
     found[table.storage] = known
@@ -138,23 +143,7 @@ final class Planner {
         isJoined: joinedSubqueries.contains(id),
         keys: joinedSubqueries.contains(id) ? nil : keys(of: subquery, otherwise: node))
     }
-    let commons = binder.commonTables.enumerated().map { index, table -> PlannedCommonTable in
-      switch table.body {
-      case .query where inlined(index, []) != nil:
-        // It was planned where it is read.
-        return PlannedCommonTable(
-          name: table.name, body: .query(PlanNode(.empty, rows: 0, cost: 0), columns: []), references: table.references)
-      case .query(let query):
-        let columns = query.columns.map(\.expression)
-        return PlannedCommonTable(
-          name: table.name, body: .query(plan(query.plan, needed: slots(columns)), columns: columns),
-          references: table.references, reads: binder.freeSlots(ofCommonTable: index).sorted(),
-          recursions: binder.recursions(around: index))
-      case .modification(let modification):
-        return PlannedCommonTable(
-          name: table.name, body: .modification(planned(modification)), references: table.references)
-      }
-    }
+    let commons = binder.commonTables.indices.map(commonTable)
     return PlannedStatement(
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
@@ -162,7 +151,7 @@ final class Planner {
       comparesParameters: comparesParameters)
   }
 
-  private func planned(_ modification: BoundModification) -> PlannedModification {
+  func planned(_ modification: BoundModification) -> PlannedModification {
     var needed: SlotSet = [modification.keySlot]
     var setPlaces: Set<Int> = []
     switch modification.kind {
@@ -320,7 +309,8 @@ final class Planner {
       if let inlined = inlined(id, slots) {
         return plan(inlined, needed: needed, filters: filters, wanted: wanted, limit: limit)
       }
-      return filtered(PlanNode(.common(id, slots: slots, name: name), rows: 1000, cost: 500), filters)
+      let rows = rows(ofCommonTable: id)
+      return filtered(PlanNode(.common(id, slots: slots, name: name), rows: rows, cost: rows / 2), filters)
     case .recursive(let recursive):
       let initial = plan(recursive.initial, needed: slots(recursive.initialColumns))
       let step = plan(recursive.step, needed: slots(recursive.stepColumns))
@@ -380,7 +370,7 @@ final class Planner {
   }
 
   /// The length of an array, where that is known.
-  private func elementCount(_ array: TypedExpression) -> Int? {
+  func elementCount(_ array: TypedExpression) -> Int? {
     guard case .parameter(let number) = array.node, let value = values?[number] else { return array.elementCount }
     return TypedExpression.constant(value, array.type).elementCount
   }
@@ -451,128 +441,6 @@ final class Planner {
       return node
     }
   }
-
-  /// A common table that is read once and need not be kept is planned where it is read.
-  func inlined(_ id: Int, _ slots: [FrameSlot]) -> LogicalPlan? {
-    let table = binder.commonTables[id]
-    guard case .query(let query) = table.body else { return nil }
-    guard table.materialized == false || (table.materialized == nil && table.references == 1) else { return nil }
-    var isPlain = true
-    query.plan.forEachNode { node in
-      if case .recursive = node { isPlain = false }
-      if case .lock = node { isPlain = false }
-      if node.expressions.contains(where: \.callsVolatile) { isPlain = false }
-    }
-    if query.columns.contains(where: { $0.expression.callsVolatile }) { isPlain = false }
-    guard isPlain, table.references == 1 else { return nil }
-    return .project(query.plan, zip(slots, query.columns).map { ($0, $1.expression) })
-  }
-
-  // MARK: Estimates
-
-  /// The fraction of a table's rows that satisfy all of `conditions`: tried on its sample as far as that goes.
-  func fraction(_ conditions: [TypedExpression], of scan: TableScan) -> Double {
-    guard !conditions.isEmpty, let sample = sample(of: scan) else { return selectivity(together: conditions) }
-    let (hits, tried, rest) = sample.hits(conditions)
-    guard !tried.isEmpty else { return selectivity(together: rest) }
-    return selectivity(together: rest)
-      * SampledTable.fraction(hits, of: sample.count, formula: selectivity(together: tried))
-  }
-
-  private func sample(of scan: TableScan) -> SampledTable? {
-    if let known = samples[scan.table.id]?[scan.base] { return known }
-    // Where there is nothing to order, a rough idea is enough: the statement may take less time than a look at all rows.
-    let most = binder.scannedTables.count > 1 ? 1024 : 256
-    let sample = SampledTable(
-      known(scan.table), scan.table, at: scan.base, format: binder.resolver.format, most: most)
-    samples[scan.table.id, default: [:]][scan.base] = .some(sample)
-    return sample
-  }
-
-  /// The fraction of rows that satisfy all of `conditions`, where no sample tells. Two ends of an interval are mostly near each
-  /// other (`x BETWEEN y AND y + 1`, `BETWEEN $1 AND $2`): PostgreSQL's guess is one row in 200.
-  func selectivity(together conditions: [TypedExpression]) -> Double {
-    var product = 1.0
-    var ends: [(subject: TypedExpression, isLower: Bool)] = []
-    for condition in conditions {
-      product *= selectivity(condition)
-      guard let (subject, isLower) = end(condition) else { continue }
-      if let other = ends.firstIndex(where: { $0.isLower != isLower && $0.subject.isSame(as: subject) }) {
-        product *= 0.005 / (0.33 * 0.33)
-        ends.remove(at: other)
-      } else {
-        ends.append((subject, isLower))
-      }
-    }
-    return product
-  }
-
-  /// A condition that bounds a column.
-  private func end(_ condition: TypedExpression) -> (subject: TypedExpression, isLower: Bool)? {
-    guard let (comparison, left, right) = condition.comparison, let isLower = comparison.isLowerBound else {
-      return nil
-    }
-    if left.withoutRelabel.columnSlot != nil { return (left, isLower) }
-    if right.withoutRelabel.columnSlot != nil { return (right, !isLower) }
-    return nil
-  }
-
-  /// The fraction of rows that satisfy `condition`.
-  func selectivity(_ condition: TypedExpression) -> Double {
-    if let (comparison, left, right) = condition.comparison {
-      switch comparison {
-      case .equal:
-        if let distinct = distinctValues(left) ?? distinctValues(right) { return 1 / max(distinct, 1) }
-        return 0.005
-      case .notEqual: return 0.995
-      default: return 0.33
-      }
-    }
-    switch condition.node {
-    case .constant(.bool(let value)): return value ? 1 : 0
-    case .and(let parts): return parts.reduce(1) { $0 * selectivity($1) }
-    case .or(let parts): return min(1, parts.reduce(0) { $0 + selectivity($1) })
-    case .not(let part): return 1 - selectivity(part)
-    case .isNull(_, let negated): return negated ? 0.99 : 0.01
-    case .inList(let subject, let list, _, let negated):
-      let one = distinctValues(subject).map { 1 / max($0, 1) } ?? 0.005
-      let all = min(1, one * Double(list.count))
-      return negated ? 1 - all : all
-    case .isTruth(let part, .isTrue, let negated): return negated ? 1 - selectivity(part) : selectivity(part)
-    case .quantified(let subject, let array, _, false):
-      // An array that is not known yet is a short list.
-      let count = Double(elementCount(array) ?? 10)
-      return min(1, count / max(distinctValues(subject) ?? 200, 1))
-    case .quantified: return 0.05
-    case .call(let function, _):
-      if case .like? = function.intrinsic { return 0.05 }
-      if function.symbol == "&&" || function.symbol == "@>" || function.symbol == "<@" { return 0.01 }
-      return 0.33
-    default: return 0.33
-    }
-  }
-
-  /// The number of distinct values of a column; nil if the expression is none or nothing is known.
-  func distinctValues(_ expression: TypedExpression) -> Double? {
-    guard let slot = expression.withoutRelabel.columnSlot, let (table, place) = tableColumn(slot) else { return nil }
-    if table.uniquePlaces.contains(place) { return rows(table) }
-    // Counting has a table looked at of which nothing is known. One that is partitioned has no rows to look at.
-    if !table.isPartitioned { _ = rows(table) }
-    return known(table)?.distinct(place)
-  }
-
-  /// The table and place of a slot that is a table's column.
-  func tableColumn(_ slot: FrameSlot) -> (TableDescriptor, Int)? {
-    var among = scannedTables.indices
-    while !among.isEmpty {
-      let middle = among.lowerBound + among.count / 2
-      let (base, table) = scannedTables[middle]
-      if table.columns.indices.contains(slot - base) { return (table, slot - base) }
-      among = slot < base ? among.lowerBound..<middle : middle + 1..<among.upperBound
-    }
-    return nil
-  }
-  private lazy var scannedTables = binder.scannedTables.sorted { $0.base < $1.base }
 }
 
 extension TypedExpression {

@@ -1,0 +1,108 @@
+internal import Values
+
+// How many rows conditions leave: by samples, and by formulas where those do not tell.
+
+extension Planner {
+  /// The fraction of a table's rows that satisfy all of `conditions`: tried on its sample as far as that goes.
+  func fraction(_ conditions: [TypedExpression], of scan: TableScan) -> Double {
+    guard !conditions.isEmpty, let sample = sample(of: scan) else { return selectivity(together: conditions) }
+    let (hits, tried, rest) = sample.hits(conditions)
+    guard !tried.isEmpty else { return selectivity(together: rest) }
+    return selectivity(together: rest)
+      * SampledTable.fraction(hits, of: sample.count, formula: selectivity(together: tried))
+  }
+
+  private func sample(of scan: TableScan) -> SampledTable? {
+    if let known = samples[scan.table.id]?[scan.base] { return known }
+    // Where there is nothing to order, a rough idea is enough: the statement may take less time than a look at all rows.
+    let most = binder.scannedTables.count > 1 ? 1024 : 256
+    let sample = SampledTable(
+      known(scan.table), scan.table, at: scan.base, format: binder.resolver.format, most: most)
+    samples[scan.table.id, default: [:]][scan.base] = .some(sample)
+    return sample
+  }
+
+  /// The fraction of rows that satisfy all of `conditions`, where no sample tells. Two ends of an interval are mostly near each
+  /// other (`x BETWEEN y AND y + 1`, `BETWEEN $1 AND $2`): PostgreSQL's guess is one row in 200.
+  func selectivity(together conditions: [TypedExpression]) -> Double {
+    var product = 1.0
+    var ends: [(subject: TypedExpression, isLower: Bool)] = []
+    for condition in conditions {
+      product *= selectivity(condition)
+      guard let (subject, isLower) = end(condition) else { continue }
+      if let other = ends.firstIndex(where: { $0.isLower != isLower && $0.subject.isSame(as: subject) }) {
+        product *= 0.005 / (0.33 * 0.33)
+        ends.remove(at: other)
+      } else {
+        ends.append((subject, isLower))
+      }
+    }
+    return product
+  }
+
+  /// A condition that bounds a column.
+  private func end(_ condition: TypedExpression) -> (subject: TypedExpression, isLower: Bool)? {
+    guard let (comparison, left, right) = condition.comparison, let isLower = comparison.isLowerBound else {
+      return nil
+    }
+    if left.withoutRelabel.columnSlot != nil { return (left, isLower) }
+    if right.withoutRelabel.columnSlot != nil { return (right, !isLower) }
+    return nil
+  }
+
+  /// The fraction of rows that satisfy `condition`.
+  func selectivity(_ condition: TypedExpression) -> Double {
+    if let (comparison, left, right) = condition.comparison {
+      switch comparison {
+      case .equal:
+        if let distinct = distinctValues(left) ?? distinctValues(right) { return 1 / max(distinct, 1) }
+        return 0.005
+      case .notEqual: return 0.995
+      default: return 0.33
+      }
+    }
+    switch condition.node {
+    case .constant(.bool(let value)): return value ? 1 : 0
+    case .and(let parts): return parts.reduce(1) { $0 * selectivity($1) }
+    case .or(let parts): return min(1, parts.reduce(0) { $0 + selectivity($1) })
+    case .not(let part): return 1 - selectivity(part)
+    case .isNull(_, let negated): return negated ? 0.99 : 0.01
+    case .inList(let subject, let list, _, let negated):
+      let one = distinctValues(subject).map { 1 / max($0, 1) } ?? 0.005
+      let all = min(1, one * Double(list.count))
+      return negated ? 1 - all : all
+    case .isTruth(let part, .isTrue, let negated): return negated ? 1 - selectivity(part) : selectivity(part)
+    case .quantified(let subject, let array, _, false):
+      // An array that is not known yet is a short list.
+      let count = Double(elementCount(array) ?? 10)
+      return min(1, count / max(distinctValues(subject) ?? 200, 1))
+    case .quantified: return 0.05
+    case .call(let function, _):
+      if case .like? = function.intrinsic { return 0.05 }
+      if function.symbol == "&&" || function.symbol == "@>" || function.symbol == "<@" { return 0.01 }
+      return 0.33
+    default: return 0.33
+    }
+  }
+
+  /// The number of distinct values of a column; nil if the expression is none or nothing is known.
+  func distinctValues(_ expression: TypedExpression) -> Double? {
+    guard let slot = expression.withoutRelabel.columnSlot, let (table, place) = tableColumn(slot) else { return nil }
+    if table.uniquePlaces.contains(place) { return rows(table) }
+    // Counting has a table looked at of which nothing is known. One that is partitioned has no rows to look at.
+    if !table.isPartitioned { _ = rows(table) }
+    return known(table)?.distinct(place)
+  }
+
+  /// The table and place of a slot that is a table's column.
+  func tableColumn(_ slot: FrameSlot) -> (TableDescriptor, Int)? {
+    var among = scannedTables.indices
+    while !among.isEmpty {
+      let middle = among.lowerBound + among.count / 2
+      let (base, table) = scannedTables[middle]
+      if table.columns.indices.contains(slot - base) { return (table, slot - base) }
+      among = slot < base ? among.lowerBound..<middle : middle + 1..<among.upperBound
+    }
+    return nil
+  }
+}
