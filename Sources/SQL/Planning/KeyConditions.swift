@@ -108,7 +108,8 @@ enum KeyConditions {
           list.allSatisfy(isValue),
           list.allSatisfy({ isCompatible($0.type.id, with: subject.type.id) })
         else { break }
-        found.append(KeyCondition(kind: .anyOf(list), subject: subject, conjunct: index))
+        found.append(
+          KeyCondition(kind: list.count == 1 ? .equal(first) : .anyOf(list), subject: subject, conjunct: index))
       case .quantified(let subject, let array, let function, false):
         guard let element = array.type.element, function.comparison(subject.type.id, element) == .equal,
           isSubject(subject), isValue(array), isCompatible(element, with: subject.type.id)

@@ -12,6 +12,10 @@ extension Planner {
     var plan = MembersPlan()
     var leaves: [(table: TableDescriptor, tests: [PartitionTest])] = []
     collect(scan.table, scan, conditions, [], &plan, &leaves)
+    guard leaves.count <= mostMembers else {
+      hasTooManyMembers = true
+      return PlanNode(.empty, rows: 0, cost: 0)
+    }
     for (table, tests) in leaves {
       if mustStop(after: 64) { break }
       let node = member(table, of: scan, needed: needed, filters: filters, wanted: wanted, limit: limit)

@@ -30,6 +30,9 @@ final class Planner {
   private(set) var isTooDeep = false
   /// Set where the statement was told to end, or its plan wants too much memory: the plan is then not to be run.
   private(set) var isStopped = false
+  /// Of how many partitions or children a table may be read, and whether one would of more: the plan is then not to be run.
+  var mostMembers = Int.max
+  var hasTooManyMembers = false
   /// The subqueries that have become joins.
   var joinedSubqueries: Set<Int> = []
   /// What the parameters are, where the plan is for one execution.

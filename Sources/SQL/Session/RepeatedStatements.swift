@@ -28,7 +28,8 @@ struct RepeatedStatements {
   }
 
   /// An application has dozens of statements. But a plan takes tens of kilobytes, and there may be thousands of sessions.
-  static var mostKept: Int { ProcessMemory.taken < ProcessMemory.limit / 4 ? 64 : 8 }
+  static var mostKept: Int { hasPlenty ? 64 : 8 }
+  static var hasPlenty: Bool { ProcessMemory.taken < ProcessMemory.limit / 4 }
   /// A mapper names all columns of all tables that it joins.
   static let longestText = 16 << 10
 
@@ -54,7 +55,7 @@ struct RepeatedStatements {
   /// Keeps a statement that has run, if its text comes for the second time.
   mutating func note(_ key: Key, _ statement: PreparedStatement) {
     guard key.text.utf8.count <= Self.longestText, statement.runner != nil || statement.shared != nil,
-      !ProcessMemory.isOver
+      !ProcessMemory.isTight
     else { return }
     let hash = key.hashValue
     guard seen.repeats(hash), !statement.mayPass, !kept.contains(where: { $0.hash == hash }) else { return }

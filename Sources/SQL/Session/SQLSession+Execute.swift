@@ -291,6 +291,7 @@ extension SQLSession {
 
   func plan(_ prepared: PreparedStatement, _ binder: Binder) throws(SQLError) -> PlannedStatement {
     let planner = makePlanner(binder)
+    planner.mostMembers = prepared.mostMembers
     guard let statement = prepared.statement else { preconditionFailure("nothing to plan") }
     prepared.plannedSizes = database.statistics.sizes.generation
     let planned = try SQLSession.plan(statement, binder, planner)
@@ -328,6 +329,7 @@ extension SQLSession {
 
   private static func finished(_ plan: PlannedStatement, _ planner: Planner) throws(SQLError) -> PlannedStatement {
     if planner.isTooDeep { throw StackGuard.tooDeep() }
+    if planner.hasTooManyMembers { throw SQLError(.featureNotSupported, "a shared plan would be too large") }
     if planner.isStopped { throw SQLError.interruption(StopSignal.current) }
     return plan
   }

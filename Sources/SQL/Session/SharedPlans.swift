@@ -24,6 +24,9 @@ struct SharedPlans {
     /// How many statements are planned themselves before it is tried again.
     var pause = 0
     var fitness = PlannedStatement.Fitness.certain
+    /// The runs since it was made, and how often in a row it was made anew after hardly any.
+    private var runs = Int.max
+    private var wasted = 0
 
     init(_ pattern: StatementPattern, text: String) {
       (key, hash) = (pattern.key, pattern.hash)
@@ -31,10 +34,20 @@ struct SharedPlans {
     }
 
     func setAside() {
-      pause = 1000
+      (pause, runs, wasted) = (1000, .max, 0)
       statement.runner = nil
     }
+
+    /// False where it is made anew all the time, as when roles take turns: that costs more than a plan for known values.
+    func noteRun(isNew: Bool) -> Bool {
+      if isNew { (runs, wasted) = (0, runs < 4 ? wasted + 1 : 0) }
+      runs += 1
+      return wasted < 3
+    }
   }
+
+  /// The scan of each partition has its own copy of all parameters, at about a kilobyte each.
+  static func mostMembers(parameters: Int) -> Int { (RepeatedStatements.hasPlenty ? 1200 : 100) / (parameters + 8) }
 
   /// From so many microseconds on, planning is next to nothing beside running.
   static let patience: Int64 = 20_000
@@ -58,7 +71,7 @@ struct SharedPlans {
       known.pause -= 1
       return nil
     }
-    guard seen.repeats(pattern.hash), !ProcessMemory.isOver else { return nil }
+    guard seen.repeats(pattern.hash), !ProcessMemory.isTight else { return nil }
     while kept.count >= RepeatedStatements.mostKept,
       let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse })
     {
@@ -93,6 +106,7 @@ extension SQLSession {
         ? dynamicPlans.plan(for: pattern, text: prepared.text) : sharedPlans.plan(for: pattern, text: prepared.text)
     else { return nil }
     if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
+    plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.constants.count)
     let known = plan.statement.runner
     let runner: StatementRunner
     do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
@@ -112,6 +126,10 @@ extension SQLSession {
         return nil
       }
       plan.fitness = fitness
+    }
+    guard plan.noteRun(isNew: runner !== known) else {
+      plan.setAside()
+      return nil
     }
     // Who has read all of a table meets everybody who writes to it.
     if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }

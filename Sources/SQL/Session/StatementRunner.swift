@@ -234,6 +234,8 @@ package final class PreparedStatement {
   /// Of a simple query or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
   var pattern: StatementPattern?
   var shared: SharedPlans.Plan?
+  /// Of a pattern: it is not planned for more partitions of a table.
+  var mostMembers = Int.max
   /// Of EXECUTE in a function, until it is planned: what it may be kept under.
   var dynamicKey: RepeatedStatements.Key?
   /// The variables and the transition tables of the function whose statement it is.

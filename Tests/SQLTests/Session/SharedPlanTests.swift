@@ -208,6 +208,33 @@ import Testing
     #expect(session.sharedPlanRuns == 18)
   }
 
+  @Test func longListsForManyPartitionsAreNotShared() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id)")
+    for id in 0..<20 { _ = session.lines("CREATE TABLE t\(id) PARTITION OF t FOR VALUES IN (\(id))") }
+    _ = session.lines("INSERT INTO t SELECT generate_series(0, 19)")
+    for (length, shared) in [(100, 0), (4, 2)] {
+      for first in 0..<3 {
+        let list = (first..<first + length).map(String.init).joined(separator: ", ")
+        #expect(session.lines("SELECT min(id) FROM t WHERE id IN (\(list))") == ["min", "\(first)"])
+      }
+      #expect(session.sharedPlanRuns == shared)
+    }
+  }
+
+  @Test func aPlanThatIsMadeAnewAllTheTimeIsSetAside() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY)")
+    for id in 0..<20 {
+      _ = session.lines("SET timezone = \(id % 2)")
+      _ = session.lines("SELECT id FROM t WHERE id = \(id)")
+    }
+    #expect(session.sharedPlanRuns == 3)
+    // Until a thousand statements have passed.
+    for id in 0..<1000 { _ = session.lines("SELECT id FROM t WHERE id = \(id + 100)") }
+    #expect(session.sharedPlanRuns == 3 + 15)
+  }
+
   /// A tenant who has half of the rows needs another join than the others.
   @Test(arguments: [
     ("c.even = #", true), ("c.even = # AND c.state <> 'x#'", true), ("c.skewed = #", false), ("c.few = #", false),
