@@ -7,7 +7,7 @@ extension FunctionRegistry {
     for type in [TypeID.int4, .int8, .numeric, .float4, .float8] {
       scalar("to_char", [type, .text], .text) { (a, c) throws(SQLError) in
         let template = try NumberTemplate.of(a[1].bytes)
-        let writer: NumberWriter
+        var writer: NumberWriter
         switch type {
         case .numeric: writer = try NumberWriter(template, a[0], c.arena)
         case .float4, .float8: writer = try NumberWriter(template, a[0].double, digits: type == .float4 ? 6 : 15)

@@ -34,10 +34,10 @@ struct NumberWriter {
   // MARK: The digits
 
   init(_ template: NumberTemplate, _ value: Value, _ arena: Arena) throws(SQLError) {
-    func text(_ value: Value) -> String {
+    func text(_ value: Value) -> [UInt8] {
       var buffer = ByteBuffer()
       NumericText.write(value, into: &buffer)
-      return buffer.string
+      return buffer.array
     }
     var value = value
     if template.isRoman {
@@ -48,13 +48,13 @@ struct NumberWriter {
     } else if template.isExponential {
       let shown =
         value.numericSpecial == nil
-        ? NumberWriter.scientific(NumericVariable(value), template.decimals) : text(value)
-      self.init(template, text: shown, decimals: template.decimals)
+        ? Array(NumberWriter.scientific(NumericVariable(value), template.decimals).utf8) : text(value)
+      self.init(template, digits: shown, decimals: template.decimals)
     } else {
       if template.shift > 0, value.numericSpecial == nil {
         value = try Numeric.checked(NumericVariable(value).shifted(decimals: template.shift), arena)
       }
-      self.init(template, text: text(try Numeric.round(value, template.decimals, arena)), decimals: template.decimals)
+      self.init(template, digits: text(try Numeric.round(value, template.decimals, arena)), decimals: template.decimals)
     }
   }
 
@@ -144,11 +144,15 @@ struct NumberWriter {
   // MARK: The layout
 
   private init(_ template: NumberTemplate, text: String, decimals: Int) {
+    self.init(template, digits: Array(text.utf8), decimals: decimals)
+  }
+
+  private init(_ template: NumberTemplate, digits: consuming [UInt8], decimals: Int) {
+    var number = consume digits
     self.template = template
     self.decimals = template.isRoman ? 0 : decimals
     whole = template.isRoman ? 0 : template.whole + template.shift
-    isNegative = !template.isRoman && text.utf8.first == UInt8(ascii: "-")
-    var number = Array(text.utf8)
+    isNegative = !template.isRoman && number.first == UInt8(ascii: "-")
     if isNegative { number.removeFirst() }
     let length = number.firstIndex(of: UInt8(ascii: ".")) ?? number.count
     let isPlain = !template.isRoman && !template.isExponential
@@ -175,16 +179,15 @@ struct NumberWriter {
     lastKept = max(last, point, sure)
   }
 
-  /// The template, filled in.
-  func text() throws(SQLError) -> [UInt8] {
+  /// The template, filled in; once.
+  mutating func text() throws(SQLError) -> [UInt8] {
     if template.isExponential { return exponential() }
-    var copy = self
-    copy.output.reserveCapacity(template.items.count + 8)
+    output.reserveCapacity(template.items.count + 8)
     for item in template.items {
-      try copy.add(item)
-      if copy.isOver { break }
+      try add(item)
+      if isOver { break }
     }
-    return copy.output
+    return output
   }
 
   private func exponential() -> [UInt8] {

@@ -336,6 +336,12 @@ package enum Numeric {
       if rest >= (divisor.magnitude + 1) / 2, divisor > 1 { quotient += a.mantissa < 0 ? -1 : 1 }
       return Value(mantissa: quotient, scale: bounded)
     }
+    if a.kind == .numeric, bounded > a.displayScale, bounded < powers64.count,
+      case (let wider, false) = a.mantissa.multipliedReportingOverflow(by: powers64[bounded - a.displayScale]),
+      wider.magnitude < powers64[18].magnitude
+    {
+      return Value(mantissa: wider, scale: bounded)
+    }
     if let rounded = try LongNumeric(a)?.rounded(to: bounded, arena) { return rounded }
     return try checked(NumericVariable(a).rounded(to: bounded), arena)
   }
