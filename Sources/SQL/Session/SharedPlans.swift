@@ -4,11 +4,10 @@ internal import Transactions
 internal import Values
 
 // Plans for simple queries that differ in their constants alone (StatementPattern.swift): what psql, psycopg2 and pgbench send,
-// and what functions put together for EXECUTE.
-// Planning a statement that finds one row takes several times as long as running it.
+// and what functions put together for EXECUTE. Planning a statement that finds few rows takes several times as long as running it.
 //
-// 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the very
-//    settings that it was made under.
+// 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the
+//    settings that it was made under (`Settings.meaning`).
 // 2. Its plan is used where no value could have a much better one (PlannedStatement+Sharing.swift). Where that is not certain,
 //    it is set aside for a while when it has been slow.
 // 3. Where the pattern cannot be planned, or a constant cannot be read as its type, the statement is planned itself, and says
@@ -25,8 +24,9 @@ struct SharedPlans {
     var pause = 0
     var fitness = PlannedStatement.Fitness.certain
     /// The runs since it was made, and how often in a row it was made anew after hardly any.
-    private var runs = Int.max
+    private var runs = Plan.enoughRuns
     private var wasted = 0
+    private static let enoughRuns = 4
 
     init(_ pattern: StatementPattern, text: String) {
       (key, hash) = (pattern.key, pattern.hash)
@@ -34,13 +34,13 @@ struct SharedPlans {
     }
 
     func setAside() {
-      (pause, runs, wasted) = (1000, .max, 0)
+      (pause, runs, wasted) = (1000, Self.enoughRuns, 0)
       statement.runner = nil
     }
 
     /// False where it is made anew all the time, as when roles take turns: that costs more than a plan for known values.
     func noteRun(isNew: Bool) -> Bool {
-      if isNew { (runs, wasted) = (0, runs < 4 ? wasted + 1 : 0) }
+      if isNew { (runs, wasted) = (0, runs < Self.enoughRuns ? wasted + 1 : 0) }
       runs += 1
       return wasted < 3
     }
