@@ -120,11 +120,9 @@ final class KeyBounds {
       if encodings.count == 1 {
         for position in prefixes.indices { prefixes[position] += encodings[0] }
       } else {
-        // Arrays whose lengths the plan did not know.
-        let count = prefixes.count * encodings.count
-        try StatementMemory.require(min(count, 1 << 40) * 128)
+        // Arrays whose lengths the plan did not know. Not reserved at once: without a bound on memory that could trap.
+        try StatementMemory.require(min(prefixes.count * encodings.count, 1 << 40) * 128)
         var longer: [[UInt8]] = []
-        longer.reserveCapacity(count)
         for prefix in prefixes {
           if prefixes.count > 1 { try context.stop.check() }
           for encoding in encodings { longer.append(prefix + encoding) }
