@@ -118,7 +118,11 @@ extension Binder {
         continue
       }
       // A literal of a select list stays unknown: a set operation or INSERT around it decides.
+      let subqueryCount = subqueries.count
       let bound = try bind(target.expression, scope, clause)
+      if subqueries.count > subqueryCount {
+        scope.select?.outputsWithSubqueries.append((target.expression, outputs.count))
+      }
       let expression = clause == .select ? bound : try resolver.settle(bound)
       var output = OutputColumn(name: target.alias ?? outputName(target.expression), expression: expression)
       if case .column(let parts) = target.expression.kind {
@@ -198,7 +202,18 @@ extension Binder {
         return first.expression
       }
     }
+    if let place = try output(repeatedBy: syntax, scope, clause) { return outputs[place].expression }
     return try resolver.settle(try bind(syntax, scope, clause))
+  }
+
+  /// The place of an output with subqueries that is written as this is.
+  private func output(repeatedBy syntax: Syntax.Expression, _ scope: Scope, _ clause: Clause) throws(SQLError) -> Int? {
+    guard let outputs = scope.select?.outputsWithSubqueries else { return nil }
+    try meter.spend(8 * outputs.count)
+    guard let place = outputs.first(where: { $0.syntax == syntax })?.place else { return nil }
+    // A view follows what is renamed by the places of its names.
+    if meanings != nil { _ = try bind(syntax, scope, clause) }
+    return place
   }
 
   private func ordinal(
@@ -317,6 +332,8 @@ extension Binder {
     {
       // A column of FROM comes before an output's name here: the other way round than in ORDER BY, as in PostgreSQL.
       output = parts.outputs.firstIndex { $0.name == names[0] }
+    } else {
+      output = try self.output(repeatedBy: syntax, scope, .groupBy)
     }
     if let output {
       if let known = parts.outputs[output].key { return known }

@@ -96,6 +96,8 @@ final class SelectContext {
   /// What subqueries ask of this query's groups: aggregates over its columns alone, and GROUPING of its keys.
   var outerAggregates: [AggregateItem] = []
   var outerGroupings: [(arguments: [TypedExpression], slot: FrameSlot)] = []
+  /// Outputs with subqueries, by their places. Bound a second time, a subquery would be another one.
+  var outputsWithSubqueries: [(syntax: Syntax.Expression, place: Int)] = []
 }
 
 /// A window, bound.
