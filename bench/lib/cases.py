@@ -74,7 +74,7 @@ def embedded(options):
         cases.append(Case(
             "embedded", "Point reads by key, embedded", counted(clients, "thread"), clients, ["synod", "rocksdb", "lmdb"],
             lambda world, system, clients=clients: read(world, system, clients, False),
-            "random keys that are there; memory holds them"))
+            "random keys that are there; memory holds them, after a second or more of reads that do not count"))
         cases.append(Case(
             "embedded", "Prepared SELECT by primary key, embedded", counted(clients, "thread"), clients, ["synod", "sqlite"],
             lambda world, system, clients=clients: read(world, system, clients, True)))
@@ -100,10 +100,11 @@ def db_bench(world, directory, benchmarks, clients, *more):
 
 
 def db_bench_figures(text, name):
-    """What db_bench says of its benchmark `name`."""
-    found = re.search(rf"^{name}\s*:\s*([\d.]+) micros/op (\d+) ops/sec ([\d.]+) seconds (\d+) operations", text, re.M)
-    if not found:
+    """What db_bench says of its benchmark `name`, the last time that it ran."""
+    runs = list(re.finditer(rf"^{name}\s*:\s*([\d.]+) micros/op (\d+) ops/sec ([\d.]+) seconds (\d+) operations", text, re.M))
+    if not runs:
         raise RuntimeError(f"db_bench said {text[-300:]}")
+    found = runs[-1]
     figures = {"per_second": float(found.group(2)), "operations": int(found.group(4))}
     tail = text[found.end():]
     percentiles = re.search(r"Percentiles: P50: ([\d.]+) P75: [\d.]+ P99: ([\d.]+) P99.9: ([\d.]+)", tail)
@@ -152,7 +153,7 @@ def read(world, system, clients, sql):
         prefix = [] if existing else ["fillseq"]
         more = ["--use_existing_db=1"] if existing else []
         return db_bench(
-            world, directory, ",".join(prefix + ["readrandom"]), clients, f"--num={rows}",
+            world, directory, ",".join(prefix + ["readrandom", "readrandom"]), clients, f"--num={rows}",
             f"--duration={max(1, round(float(seconds)))}", *more)
     return flat(json.loads(machine.output([world.peer(system), "read", f"{directory}/db", rows, str(clients), seconds])))
 

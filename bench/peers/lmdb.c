@@ -77,7 +77,7 @@ int main(int count, char **arguments) {
   for (uint64_t i = 0; i < rows; i++) put(txn, 0, i);
   check(mdb_txn_commit(txn));
   if (!strcmp(arguments[1], "read")) {
-    run_clients(atoi(arguments[4]), atof(arguments[5]), open_read, read_value);
+    run_readers(atoi(arguments[4]), atof(arguments[5]), open_read, read_value);
     return 0;
   }
   check(mdb_txn_begin(env, NULL, MDB_RDONLY, &txn));

@@ -75,6 +75,9 @@ static int by_value(const void *a, const void *b) {
   return (x > y) - (x < y);
 }
 
+/// Before the time runs, the clients do the same for so long, all together: for caches.
+static double warming_seconds;
+
 /// Runs `operation` on `count` threads for so long, at a rate of each (0: as quick as it goes), and prints the result.
 static inline void run_at_rate(
   int count, double seconds, double rate, void *(*open)(struct client *), void (*operation)(struct client *)) {
@@ -83,6 +86,7 @@ static inline void run_at_rate(
   for (int i = 0; i < count; i++) {
     clients[i] = (struct client){.index = i, .seed = 0x9e3779b97f4a7c15u * (i + 1) | 1, .open = open, .operation = operation, .rate = rate};
     clients[i].state = open(&clients[i]);
+    for (uint64_t end = now_ns() + (uint64_t)(warming_seconds * 1e9 / count); now_ns() < end;) operation(&clients[i]);
   }
   uint64_t start = now_ns();
   double cpu = cpu_us();
@@ -114,6 +118,12 @@ static inline void run_at_rate(
 
 static inline void run_clients(int count, double seconds, void *(*open)(struct client *), void (*operation)(struct client *)) {
   run_at_rate(count, seconds, 0, open, operation);
+}
+
+/// The same for reads of what memory is to hold: a second of them does not count.
+static inline void run_readers(int count, double seconds, void *(*open)(struct client *), void (*operation)(struct client *)) {
+  warming_seconds = seconds < 1 ? seconds : 1;
+  run_clients(count, seconds, open, operation);
 }
 
 #endif

@@ -104,7 +104,7 @@ int main(int count, char **arguments) {
   if (!strcmp(what, "load")) {
     printf("{\"rows\": %llu, \"seconds\": %.6f, \"per_second\": %.1f}\n", (unsigned long long)rows, seconds, rows / seconds);
   } else if (!strcmp(what, "read")) {
-    run_clients(atoi(arguments[4]), atof(arguments[5]), open_read, read_row);
+    run_readers(atoi(arguments[4]), atof(arguments[5]), open_read, read_row);
   } else {
     sqlite3_stmt *s;
     check(sqlite3_prepare_v2(db, "SELECT id, value FROM r ORDER BY id", -1, &s, 0), db);

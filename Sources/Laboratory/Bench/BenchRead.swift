@@ -9,7 +9,10 @@ struct BenchRead: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "read",
     abstract: "Random point reads: of the key-value layer, and as prepared SELECTs.",
-    discussion: "Loads the rows on the first run (a table and a key range of its own) and keeps them.")
+    discussion: """
+      Loads the rows on the first run (a table and a key range of its own) and keeps them. A second of reads, which fill the \
+      cache, comes before those that are measured.
+      """)
 
   @Option(help: "The database; made if it is not there.")
   var path: String
@@ -44,7 +47,7 @@ struct BenchRead: ParsableCommand {
     let keyValue =
       try onlySQL
       ? nil
-      : measure(clients: clients, seconds: seconds) { client in
+      : measureWarm { client in
         var random = SeededRandomness(seed: UInt64(client))
         var key = [UInt8](repeating: 0, count: 16)
         return { _ in
@@ -55,7 +58,7 @@ struct BenchRead: ParsableCommand {
           return 0
         }
       }
-    let sql = try measure(clients: clients, seconds: seconds) { client in
+    let sql = try measureWarm { client in
       var random = SeededRandomness(seed: UInt64(client))
       let session = try database.makeSession()
       let select = try session.prepare("SELECT value FROM synod_bench_read WHERE id = $1")
@@ -67,6 +70,14 @@ struct BenchRead: ParsableCommand {
       }
     }
     try report(keyValue, sql)
+  }
+
+  /// A database that was just opened has nothing in its cache.
+  private func measureWarm(_ makeOperation: @escaping @Sendable (_ client: Int) throws -> Operation) throws
+    -> Measurement
+  {
+    _ = try measure(clients: clients, seconds: min(seconds, 1), makeOperation: makeOperation)
+    return try measure(clients: clients, seconds: seconds, makeOperation: makeOperation)
   }
 
   private func load(_ database: Database) throws {
