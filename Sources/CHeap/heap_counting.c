@@ -18,11 +18,12 @@
 
 #if defined(__GLIBC__) && !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
 
+#include "spare_chunks.h"
+
 extern void *__libc_malloc(size_t size);
 extern void *__libc_calloc(size_t count, size_t size);
 extern void *__libc_realloc(void *old, size_t size);
 extern void *__libc_memalign(size_t alignment, size_t size);
-extern void __libc_free(void *memory);
 
 static inline int64_t size_of(const void *memory) {
   return memory ? (int64_t)(((const size_t *)memory)[-1] & ~(size_t)7) : 0;
@@ -33,14 +34,18 @@ static inline void *counted(void *memory) {
   return memory;
 }
 
-void *malloc(size_t size) { return counted(__libc_malloc(size)); }
+void *malloc(size_t size) {
+  void *memory = spare_take(size);
+  return counted(memory ? memory : __libc_malloc(size));
+}
 
 void *calloc(size_t number, size_t size) { return counted(__libc_calloc(number, size)); }
 
 void free(void *memory) {
   if (!memory) return;
-  synod_heap_count(-size_of(memory));
-  __libc_free(memory);
+  int64_t size = size_of(memory);
+  synod_heap_count(-size);
+  if (!spare_keep(memory, (size_t)size)) __libc_free(memory);
 }
 
 void *realloc(void *old, size_t size) {
