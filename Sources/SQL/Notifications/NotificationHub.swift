@@ -32,6 +32,8 @@ package final class NotificationHub: Sendable {
 
   /// A commit that was being published when somebody began to listen is found out then at the latest.
   private static let patienceNanoseconds: UInt64 = 1_000_000_000
+  /// While all who listen are patient, commits do not wake the thread: it looks so often.
+  private static let napNanoseconds: UInt64 = 2_000_000
 
   init(_ manager: TransactionManager) { self.manager = manager }
 
@@ -110,8 +112,11 @@ package final class NotificationHub: Sendable {
   // MARK: Telling
 
   private func run() {
+    let nap = FutexWord()
+    var last = manager.publishedStamped.count
     while true {
       let seen = manager.publishedStamped.count
+      defer { last = seen }
       let isOver = state.withLock { state in
         guard !state.isClosed, state.count == 0 else { return state.isClosed }
         // Joined by itself, which lets go of it.
@@ -121,8 +126,16 @@ package final class NotificationHub: Sendable {
       }
       if isOver { return }
       catchUp()
-      manager.publishedStamped.wait(since: seen, timeoutNanoseconds: Self.patienceNanoseconds)
+      if seen != last, areAllPatient {
+        nap.wait(while: 0, timeoutNanoseconds: Self.napNanoseconds)
+      } else {
+        manager.publishedStamped.wait(since: seen, timeoutNanoseconds: Self.patienceNanoseconds)
+      }
     }
+  }
+
+  private var areAllPatient: Bool {
+    state.withLock { $0.entries.values.joined().allSatisfy { $0.listener.isPatient.load(ordering: .relaxed) } }
   }
 
   /// Tells what is visible now and was not told.

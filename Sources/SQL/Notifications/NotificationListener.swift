@@ -1,4 +1,4 @@
-internal import Synchronization
+package import Synchronization
 
 /// Keeps what was said for one listener until it takes it. Any thread.
 ///
@@ -16,6 +16,8 @@ package final class NotificationListener: Sendable {
   }
   private let state = Mutex(State())
   private let wake: @Sendable () -> Void
+  /// It may hear some milliseconds late: its owner knows what is being said.
+  package let isPatient = Atomic(false)
 
   /// - Parameter wake: called when there is something to take, and there was nothing before; on any thread, which it must not
   ///   hold up.

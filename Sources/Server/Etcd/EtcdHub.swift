@@ -22,6 +22,8 @@ final class EtcdHub: Sendable {
     var last: Int64 = 0
     /// The newest version that was heard of.
     var heard: Int64 = 0
+    /// How many commits in a row, up to `last`, were puts of this node's clients.
+    var echoCount = 0
     var watches = EtcdWatchTable()
     /// When watches were asked whether they want to hear that nothing happens.
     var lastRest: UInt64 = 0
@@ -32,6 +34,8 @@ final class EtcdHub: Sendable {
     var isOver = false
   }
   private static let restNanoseconds: UInt64 = 1_000_000_000
+  /// After so many, notifications are not expected to tell anything new.
+  private static let trustedEchoCount = 256
   private let state = Mutex(State())
   /// Apart from `state`: writers do not wait while watches are told.
   private let echoes = Mutex(EtcdEchoes<EtcdEvent>())
@@ -191,6 +195,7 @@ final class EtcdHub: Sendable {
       guard let said = listener.take() else { return }
       node.refresh()
       if !handOnEchoes(said) { try await handOn(session) }
+      listener.isPatient.store(state.withLock { $0.echoCount >= Self.trustedEchoCount }, ordering: .relaxed)
       wakeWaiters()
     }
   }
@@ -210,7 +215,11 @@ final class EtcdHub: Sendable {
         echoes.forget()
         return ([], true)
       }
-      if let revision = events.last?.revision { tell(events, through: revision, &state) }
+      if mustRead { state.echoCount = 0 }
+      if let revision = events.last?.revision {
+        state.echoCount = revision - state.last == events.count ? state.echoCount + events.count : 0
+        tell(events, through: revision, &state)
+      }
       // Now and then all the same: a writer may wait long for its answer.
       return !mustRead && LinuxClock().bootNanoseconds &- state.lastRest < Self.restNanoseconds
     }
