@@ -7,27 +7,30 @@ internal import Synchronization
 extension EventLoop {
   /// Turns the loop until it has stopped (true) or was taken from this thread (false).
   func turn(_ thread: LoopThread) -> Bool {
+    // The handler that has lost the loop may wait for it.
+    atomicMemoryFence(ordering: .sequentiallyConsistent)
+    if heldUntil.load(ordering: .relaxed) != 0, !run(runHeld, thread) { return false }
     while true {
       while nextEvent < eventCount {
         let event = unsafe events[nextEvent]
         nextEvent &+= 1
         // The waker's count is never read: it is watched for its edges, and has one whenever it is raised.
         if event.token != Self.wakerToken, let source = source(event.token) {
-          guard dispatch(source, event.events, thread) else { return false }
+          guard dispatch(source, event.events, thread), runDueHeld(thread) else { return false }
         }
       }
       while nextItem < batch.count {
         let item = batch[nextItem]
         nextItem &+= 1
-        guard perform(item, thread) else { return false }
+        guard perform(item, thread), runDueHeld(thread) else { return false }
       }
       while nextReady < readyEnd {
         let source = ready[nextReady]
         nextReady &+= 1
         source.isQueued = false
-        guard dispatch(source, 0, thread) else { return false }
+        guard dispatch(source, 0, thread), runDueHeld(thread) else { return false }
       }
-      guard runDueTimers(thread) else { return false }
+      guard runDueTimers(thread), runDueHeld(thread) else { return false }
       if isStopping && liveCount == 0 && nextReady == ready.count && closeInbox() { return true }
       refill()
     }
@@ -53,6 +56,12 @@ extension EventLoop {
     let maySleep = readyEnd == 0
     if maySleep { isSleeping.store(true, ordering: .releasing) }
     inbox.withLock { swap(&$0, &batch) }
+    (nextEvent, eventCount) = (0, 0)
+    // A call that goes from task to session and back is several short rounds: one look for events does for them.
+    if !batch.isEmpty, synod_boot_nanoseconds() &- lastPoll < Self.pollNanoseconds {
+      if maySleep { isSleeping.store(false, ordering: .releasing) }
+      return
+    }
     let timeout = maySleep && batch.isEmpty ? nanosecondsToTimer() : 0
     if timeout != 0 { isPolling.store(true, ordering: .sequentiallyConsistent) }
     var count = timeout == 0 ? 0 : spin()
@@ -63,8 +72,8 @@ extension EventLoop {
       isPolling.store(false, ordering: .sequentiallyConsistent)
       monitor.note()
     }
-    nextEvent = 0
     eventCount = Int(count)
+    lastPoll = synod_boot_nanoseconds()
   }
 
   /// Looks for events for a moment before it sleeps, where the loop has had one source's only and looking has lately found
@@ -124,11 +133,18 @@ extension EventLoop {
     return true
   }
 
+  @inline(__always)
+  private func runDueHeld(_ thread: LoopThread) -> Bool {
+    while isHeldDue { guard run(runHeld, thread) else { return false } }
+    return true
+  }
+
   // MARK: Handlers
 
   /// Before a handler: from here on the loop may be taken.
   @inline(__always)
   private func enter(_ thread: LoopThread) {
+    thread.waitingCount = waitingCount
     thread.word &+= 1
     word.store(thread.word, ordering: .releasing)
   }

@@ -64,6 +64,8 @@ package final class EventLoop: @unchecked Sendable {
   let word = Atomic<UInt64>(0)
   /// How many connections it has.
   let connectionCount = Atomic<Int>(0)
+  /// How many of those are ends of lines within the process.
+  let lineEndCount = Atomic<Int>(0)
   /// The turner is, or is about to be, in epoll_wait with nothing to do.
   let isSleeping = Atomic(false)
   /// The turner is in epoll_wait: nothing for the monitor to watch.
@@ -73,11 +75,16 @@ package final class EventLoop: @unchecked Sendable {
   let hasStopped = Atomic(false)
   let timers = Mutex(TimerHeap())
   let earliestTimer = Atomic<UInt64>(.max)
+  /// What waits until it has nothing else at hand (EventLoop+Rounds.swift), and when it is run at the latest; 0: there is nothing.
+  let held = Mutex<[@Sendable () -> Void]>([])
+  let heldUntil = Atomic<UInt64>(0)
 
   // What only the turner touches, between handlers.
   var events: UnsafeMutablePointer<synod_poll_event>
   var eventCount = 0
   var nextEvent = 0
+  /// When it last looked for events.
+  var lastPoll: UInt64 = 0
   var batch: [Item] = []
   var nextItem = 0
   var ready: [EventSource] = []
@@ -91,6 +98,8 @@ package final class EventLoop: @unchecked Sendable {
   var solo = LoopSolo()
 
   static let eventCapacity = 128
+  /// While the inbox has work, it looks for events no more often.
+  static let pollNanoseconds: UInt64 = 100_000
   static let wakerToken = UInt64.max
 
   init(group: EventLoopGroup, index: Int) throws(NetworkError) {
@@ -122,6 +131,9 @@ package final class EventLoop: @unchecked Sendable {
     guard let thread = LoopThread.current, thread.loop === self, !thread.isDetached else { return false }
     return currentWord == thread.word
   }
+
+  /// Its connections from outside. A line within the process works for one of those, or is kept for later.
+  var clientCount: Int { connectionCount.load(ordering: .relaxed) - lineEndCount.load(ordering: .relaxed) }
 
   var currentWord: UInt64 { word.load(ordering: .acquiring) }
 

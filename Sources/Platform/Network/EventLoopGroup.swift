@@ -69,12 +69,12 @@ package final class EventLoopGroup: Sendable {
   ///
   /// The connections of one client's thread then share a loop, which the scheduler wakes where the client runs: neither
   /// has to be woken across processors. Balance goes first, because that is only a guess.
-  func next(near processor: Int) -> EventLoop {
+  package func next(near processor: Int) -> EventLoop {
     let place = following.wrappingAdd(1, ordering: .relaxed).oldValue
     let start = Int(UInt(bitPattern: place) % UInt(count))
     return loopList.withLock { loops in
-      let fewest = loops.reduce(Int.max) { min($0, $1.connectionCount.load(ordering: .relaxed)) }
-      func isFree(_ index: Int) -> Bool { loops[index].connectionCount.load(ordering: .relaxed) <= fewest }
+      let fewest = loops.reduce(Int.max) { min($0, $1.clientCount) }
+      func isFree(_ index: Int) -> Bool { loops[index].clientCount <= fewest }
       if processor >= 0 && isFree(processor % count) { return loops[processor % count] }
       for step in 0..<count where isFree((start + step) % count) { return loops[(start + step) % count] }
       return loops[start]

@@ -1,5 +1,6 @@
 internal import CSynod
 internal import Glibc
+internal import Synchronization
 
 // Two ends of one line within the process.
 extension StreamConnection {
@@ -26,6 +27,8 @@ extension StreamConnection {
     for (writer, reader) in [(own, other), (other, own)] {
       let passage = LinePassage(to: reader)
       (writer.outlet, reader.inlet) = (passage, passage)
+      writer.isLineEnd = true
+      loop.lineEndCount.wrappingAdd(1, ordering: .relaxed)
     }
     loop.post(.register(other))
     loop.post(.register(own))

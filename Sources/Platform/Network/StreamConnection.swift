@@ -51,6 +51,8 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   var pending = PendingOutput()
   var session: TLSSession?
   var earlyInput: [UInt8] = []
+  /// It is an end of a line within the process.
+  var isLineEnd = false
   /// Of a line within the process, for as long as they serve.
   var inlet: LinePassage?
   var outlet: LinePassage?
@@ -78,6 +80,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   deinit {
     synod_descriptor_close(descriptor)
     loop.connectionCount.wrappingSubtract(1, ordering: .relaxed)
+    if isLineEnd { loop.lineEndCount.wrappingSubtract(1, ordering: .relaxed) }
   }
 
   // MARK: Any thread

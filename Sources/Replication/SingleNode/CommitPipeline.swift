@@ -232,6 +232,8 @@ package final class CommitPipeline: CommitLog {
       if wakesThread { wakeThread() }
       switch step {
       case .done: break
+      // Those who wait behind this handler would each find the log idle, and have a write of their own.
+      case .run where durable && EventLoop.isCrowded: EventLoop.blocking { run(through: version) }
       case .run: run(through: version)
       case .sleep(let group, let seen):
         if delivered.load(ordering: .acquiring) < version.rawValue {

@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 package import Syntax
 package import Transactions
 
@@ -20,7 +21,7 @@ package struct CommitDeferral: Sendable {
 }
 
 /// A commit that is in the log and not yet chosen.
-package struct PendingCommit {
+package struct PendingCommit: Sendable {
   let transaction: Transaction
   let isDurable: Bool
   /// What the statement's answer is, unless it was given before.
@@ -39,7 +40,8 @@ extension SQLSession {
     _ transaction: Transaction, _ deferral: CommitDeferral, durable: Bool, tag: String?
   ) throws(SQLError) -> Bool {
     let progress = try sqlErrors { () throws(TransactionError) in
-      try transaction.beginCommit(isInline: durable && deferral.writesInline)
+      // To the log a loop that writes by itself looks like one client, however many wait behind it.
+      try transaction.beginCommit(isInline: durable && deferral.writesInline && !EventLoop.isCrowded)
     }
     switch progress {
     case .done(let version):

@@ -117,7 +117,8 @@ extension Connection {
     if !isCopyDone { drainCopy() }
     guard let pending = session.pendingCommit else { return complete() }
     awaitsCommit = true
-    pending.whenDone { [self] failure in stream.execute { self.commitEnded(failure) } }
+    // The commits of a round share a write.
+    EventLoop.whenAtLeisure { pending.whenDone { failure in self.stream.execute { self.commitEnded(failure) } } }
   }
 
   /// The commit of the running message came to its end.

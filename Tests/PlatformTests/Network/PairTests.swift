@@ -37,6 +37,16 @@ import Testing
     }
   }
 
+  /// Idle ones of them would have all clients that come sent to the other loops.
+  @Test func linesDoNotCountWhenClientsAreDividedAmongLoops() throws {
+    try withGroup(loops: 2) { group in
+      let lines = try (0..<3).map { _ in try StreamConnection.pair(on: group.loops[0], near: Ear()) { _ in Ear() } }
+      #expect(group.next(near: 0) === group.loops[0])
+      #expect(group.next(near: 1) === group.loops[1])
+      for line in lines { line.abort() }
+    }
+  }
+
   @Test func aHandlerWaitsForMoreInTheMiddleOfItsTurn() throws {
     try withGroup(loops: 1) { group in
       let (ear, heard) = (Ear(), Collector())

@@ -1,4 +1,5 @@
 import Dispatch
+import Platform
 import SQL
 import Syntax
 import Testing
@@ -24,6 +25,29 @@ import Transactions
     }
     done.wait()
     try session.finishCommit(nil, sink)
+    #expect(test.session().lines("TABLE t") == ["i", "1"])
+  }
+
+  /// Else each of a loop's clients would find the log idle, and have a write of its own.
+  @Test func aSessionDoesNotWriteByItselfWhileOthersWaitForItsLoop() throws {
+    let test = try TestSQL()
+    nonisolated(unsafe) let session = test.session()
+    _ = session.lines("CREATE TABLE t (i int)")
+    session.deferral = CommitDeferral()
+    let group = try EventLoopGroup(.init(loops: 1, timeSliceNanoseconds: 600_000_000_000))
+    defer { group.shutDown() }
+    let (loop, done) = (group.next(), DispatchSemaphore(value: 0))
+    loop.execute {
+      loop.execute {
+        try? session.execute("INSERT INTO t VALUES (1)", KeptResult(session))
+        done.signal()
+      }
+      for _ in 0..<2 { loop.execute {} }
+    }
+    done.wait()
+    try #require(session.pendingCommit).whenDone { _ in done.signal() }
+    done.wait()
+    try session.finishCommit(nil, KeptResult(session))
     #expect(test.session().lines("TABLE t") == ["i", "1"])
   }
 }

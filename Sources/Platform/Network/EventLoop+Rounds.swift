@@ -1,0 +1,47 @@
+internal import CSynod
+internal import Synchronization
+
+// A round is what the loop has taken to do between two looks for events. What a handler asks of another thread is answered in a
+// later round at best, so it may as well wait until the loop has nothing else at hand, and go together with what others ask.
+//
+// The loop does not sleep while anything is held: what it has at hand keeps it awake, and it looks behind each handler.
+extension EventLoop {
+  /// Nothing is held for longer, but for the handler that runs then.
+  private static var holdNanoseconds: UInt64 { 1_000_000 }
+
+  /// Whether several others wait for their turn behind the handler that the calling thread runs.
+  package static var isCrowded: Bool { (LoopThread.current?.waitingCount ?? 0) >= 2 }
+
+  /// Runs `body`, which is quick, when the caller's loop has nothing else at hand, changes its thread, or has held it for a
+  /// millisecond. At once where the caller turns no loop.
+  package static func whenAtLeisure(_ body: @escaping @Sendable () -> Void) {
+    guard let loop = LoopThread.current?.loop else { return body() }
+    loop.held.withLock { held in
+      if held.isEmpty { loop.heldUntil.store(synod_boot_nanoseconds() &+ holdNanoseconds, ordering: .relaxed) }
+      held.append(body)
+    }
+    // Either whoever takes the loop sees it, or this thread sees that the loop is gone.
+    atomicMemoryFence(ordering: .sequentiallyConsistent)
+    if !loop.isTurnedByCaller { loop.runHeld() }
+  }
+
+  /// How much is left of the round. For the turner, between handlers.
+  @inline(__always)
+  var waitingCount: Int { eventCount &- nextEvent &+ batch.count &- nextItem &+ readyEnd &- nextReady }
+
+  /// Whether what is held is to be run before the next handler. The same.
+  @inline(__always)
+  var isHeldDue: Bool {
+    let end = heldUntil.load(ordering: .relaxed)
+    return end != 0 && (waitingCount == 0 && inbox.withLock { $0.isEmpty } || synod_boot_nanoseconds() >= end)
+  }
+
+  func runHeld() {
+    let bodies = held.withLock { held in
+      heldUntil.store(0, ordering: .relaxed)
+      defer { held = [] }
+      return held
+    }
+    for body in bodies { body() }
+  }
+}
