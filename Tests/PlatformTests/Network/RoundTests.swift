@@ -8,7 +8,8 @@ import Testing
 
   @Test func aHandlerKnowsWhetherSeveralWaitBehindIt() throws {
     try withGroup(loops: 1, slice: Self.slice) { group in
-      let (loop, tally, seen) = (group.next(), Tally(), Mutex<[Bool]>([]))
+      let (loop, tally) = (group.next(), Tally())
+      let seen = Mutex<[Bool]>([])
       loop.execute {
         for _ in 0..<4 {
           loop.execute {
@@ -25,7 +26,8 @@ import Testing
 
   @Test func whatIsHeldRunsOnceBehindItsHandlerAndInOrder() throws {
     try withGroup(loops: 1, slice: Self.slice) { group in
-      let (loop, tally, order) = (group.next(), Tally(), Mutex<[Int]>([]))
+      let (loop, tally) = (group.next(), Tally())
+      let order = Mutex<[Int]>([])
       for number in 0..<1000 {
         loop.execute {
           let isOver = Flag()
