@@ -89,6 +89,7 @@ extension Planner {
           if let limit, shared > 0 {
             taken = min(resulting, max(limit, 1) + group - 1)
             weight *= min(1, taken / max(resulting, 1))
+            weight += unevenness(of: paths[place], among: paths, total)
           }
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
         } else if let limit, resulting > limit {
@@ -103,6 +104,13 @@ extension Planner {
     return PlanNode(
       .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting, cost: chosen.cost,
       order: wanted.isEmpty ? order(of: scan, chosen.path, wanted: []) : best!.order)
+  }
+
+  /// What it may cost that the rows which pass a filter are not spread evenly over the order, where another way need not test so
+  /// much: the jobs of a queue that are done lie before all that are not, whatever the table was like when it was planned.
+  private func unevenness(of path: Candidate, among paths: [Candidate], _ total: Double) -> Double {
+    guard paths.count > 1, let count = path.filter?.conjuncts.count else { return 0 }
+    return paths.contains { $0.filter?.conjuncts.count ?? 0 < count } ? min(total / 20, 2000) : 0
   }
 
   /// A way to read a table, what is left to be tested, and its cost: as it is, and for comparing it with others.
