@@ -415,12 +415,15 @@ extension Binder {
     at position: Int?
   ) throws(SQLError) -> TypedExpression {
     try refuseAggregateSyntax(call, function.name, at: position)
+    let isInList = clause == .select || clause == .orderBy || clause == .groupBy || clause == .insert
+    if !isInList || scope.select == nil, let record = record(of: function, resolved.arguments, at: position) {
+      return record
+    }
     guard clause != .aggregateArgument else {
       throw SQLError(
         .featureNotSupported, "aggregate function calls cannot contain set-returning function calls",
         hint: "You might be able to move the set-returning function into a LATERAL FROM item.", position: position)
     }
-    let isInList = clause == .select || clause == .orderBy || clause == .groupBy || clause == .insert
     guard isInList, let select = scope.select else {
       throw SQLError(
         .featureNotSupported, "set-returning functions are not allowed in \(clause.phrase)", position: position)

@@ -148,6 +148,10 @@ extension Binder {
       let names = attributes?.map(\.name) ?? form.names ?? parts.indices.map { "f\($0 + 1)" }
       return zip(names, parts).map { (name: $0, value: $1) }
     case .column(let slot): if let known = recordFields[slot] { return known }
+    case .call(let function, _) where attributes == nil:
+      return outputs(ofRoutine: function.routine)?.enumerated().map { place, column in
+        (name: column.name, value: TypedExpression(.field(value, place), column.type, at: value.position))
+      }
     case .coalesce(let parts) where attributes == nil:
       // Those of the first row that has anything in it.
       guard let last = parts.last, var result = fields(of: last) else { return nil }
@@ -167,6 +171,31 @@ extension Binder {
     return attributes?.enumerated().map { place, attribute in
       (name: attribute.name, value: TypedExpression(.field(value, place), attribute.type, at: value.position))
     }
+  }
+
+  /// The fields of the one record that a function with several OUT parameters gives; nil for any other.
+  private func outputs(ofRoutine id: UInt32) -> [(name: String, type: SQLType)]? {
+    guard id != 0, let routine = catalog.routine(ObjectID(id)), !routine.returnsSet, !routine.isPolymorphic,
+      routine.outputs.count > 1
+    else { return nil }
+    return routine.columns(catalog)
+  }
+
+  /// A call of such a function as a value, for places where no rows can be made.
+  func record(of function: SetFunction, _ arguments: [TypedExpression], at position: Int?) -> TypedExpression? {
+    guard let columns = outputs(ofRoutine: function.routine) else { return nil }
+    let (types, names) = (columns.map(\.type), RecordView.names(columns.map(\.name)))
+    let scalar = ScalarFunction(
+      function.name, function.arguments, variadic: function.variadic, returns: .record, function.volatility,
+      strict: function.isStrict, routine: function.routine
+    ) { (arguments, context) throws(SQLError) in
+      let (rows, row) = (try function.begin(arguments, &context), ValueBuffer(types.count))
+      // The values lie in the rows.
+      defer { withExtendedLifetime(rows) {} }
+      guard unsafe try rows.next(row.base, &context) else { return .null }
+      return try TypeCodec.makeRecord(row.arguments, types, context.arena, names: names)
+    }
+    return TypedExpression(.call(scalar, arguments), SQLType(.record), at: position)
   }
 
   // MARK: JSON
