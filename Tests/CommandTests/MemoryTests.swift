@@ -35,4 +35,26 @@ import Testing
     #expect(try peak(node.process.processIdentifier) < 400)
     #expect(!node.words.contains("has started again"), "\(node.words)")
   }
+
+  @Test func whatFunctionsTookIsGivenBack() throws {
+    let scratch = Scratch()
+    let node = try ServedNode(scratch, "one", ["--data", scratch.database, "--memory", "256"])
+    defer { node.stop() }
+    let url = try node.url() + "?sslmode=disable"
+    func ask(_ statement: String) throws -> String {
+      let answer = try Synod.run(["--mode", "list", "-noheader", url, statement])
+      return answer.output + answer.errors
+    }
+    _ = try ask(
+      """
+      CREATE FUNCTION rows(n int) RETURNS SETOF text LANGUAGE sql AS $$ SELECT repeat('x', 100000 + n % 2) $$;
+      CREATE TABLE t (n int);
+      CREATE FUNCTION long() RETURNS bigint LANGUAGE plpgsql AS $$ DECLARE x bigint; BEGIN
+        \(String(repeating: "SELECT count(*) INTO x FROM t WHERE n = 1; ", count: 300)) RETURN x; END $$
+      """)
+    #expect(try ask("SELECT count(r) FROM generate_series(1, 5000) g, rows(g) r") == "5000\n")
+    // Each session has plans of its own, of some megabytes.
+    for _ in 0..<60 { try #require(try ask("SELECT long()") == "0\n") }
+    #expect(try peak(node.process.processIdentifier) < 200)
+  }
 }

@@ -27,7 +27,8 @@ final class KeptRows {
   private var spilled = 0
   private var file: TemporaryFile?
   private var chunks: [Chunk] = []
-  private var reader: KeptReader?
+  /// Where `load` has read last. Not a `KeptReader`: it and these rows would keep each other for ever.
+  private var loaded: (first: Int, rows: RowStore)?
 
   /// - Parameter makeFile: called at most once, when `limitBytes` are exceeded.
   init(width: Int, limitBytes: Int, makeFile: @escaping () throws(SQLError) -> TemporaryFile) {
@@ -58,10 +59,9 @@ final class KeptRows {
   /// Copies row `row` into `buffer`; the values are valid until the next call.
   func load(_ row: Int, into buffer: ValueBuffer) throws(SQLError) {
     precondition(buffer.count <= width)
-    let reader = self.reader ?? KeptReader(self)
-    self.reader = reader
-    let (rows, place) = try reader.find(row)
-    for column in 0..<buffer.count { buffer[column] = rows.value(place, column) }
+    if loaded.map({ row < $0.first || row - $0.first >= $0.rows.count }) ?? true { loaded = try rows(around: row) }
+    guard let (first, rows) = loaded else { return }
+    for column in 0..<buffer.count { buffer[column] = rows.value(row - first, column) }
   }
 
   /// Forgets the rows. Readers are to be reset.
@@ -74,7 +74,7 @@ final class KeptRows {
     } else {
       recent.removeAll()
     }
-    reader = nil
+    loaded = nil
   }
 
   /// Adds a row, all of whose columns are to be filled in by `set` before anything else is done.
