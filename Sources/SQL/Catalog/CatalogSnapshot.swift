@@ -21,6 +21,9 @@ package final class CatalogSnapshot: Sendable {
   let partitions: [ObjectID: PartitionMap]
   /// Functions and procedures, by their names; those of one name as they were made.
   package let routines: [String: [Routine]]
+  /// Those of users, by their numbers.
+  package let roles: [RoleDescriptor]
+  private let rolePlaces: [String: Int]
   /// Triggers by table, in the order in which they fire: by name.
   package let triggers: [ObjectID: [TriggerDescriptor]]
   /// Policies, by table.
@@ -85,6 +88,7 @@ package final class CatalogSnapshot: Sendable {
     var tableRecords: [TableRecord] = []
     var functions: [RoutineDescriptor] = []
     var signs: [RoutineDescriptor] = []
+    var roles: [RoleDescriptor] = []
     var triggers: [ObjectID: [TriggerDescriptor]] = [:]
     var types: [TypeDescriptor] = []
     var rowSecurity: [ObjectID: RowSecurity] = [:]
@@ -103,7 +107,8 @@ package final class CatalogSnapshot: Sendable {
         indexes[index.table, default: []].append(index)
       case .view(let view): names[Name(schema: view.schema, name: view.name)] = view.id
       case .sequence(let sequence): names[Name(schema: sequence.schema, name: sequence.name)] = sequence.id
-      case .role, .publication, .subscription: break
+      case .role(let role): roles.append(role)
+      case .publication, .subscription: break
       case .replicaIdentity(let identity): identities[identity.table] = identity
       case .rowSecurity(let security): rowSecurity[security.table] = security
       case .type(let type):
@@ -137,6 +142,9 @@ package final class CatalogSnapshot: Sendable {
       routines[descriptor.name, default: []].append(known ?? Routine(descriptor))
     }
     self.routines = routines
+    roles.sort { $0.id < $1.id }
+    self.roles = roles
+    rolePlaces = Dictionary(zip(roles.map(\.name), roles.indices)) { first, _ in first }
     self.signs = signs.sorted { $0.id < $1.id }
     searchConfigurations = TextConfiguration.own(signs)
     self.triggers = triggers.mapValues { $0.sorted { ($0.name, $0.id) < ($1.name, $1.id) } }
@@ -240,10 +248,7 @@ package final class CatalogSnapshot: Sendable {
   }
 
   package func role(named name: String) -> RoleDescriptor? {
-    roles.first { $0.name == name } ?? PredefinedRole.all.first { $0.name == name }
-  }
-  package var roles: [RoleDescriptor] {
-    records.values.compactMap { if case .role(let role) = $0 { role } else { nil } }.sorted { $0.id < $1.id }
+    rolePlaces[name].map { roles[$0] } ?? PredefinedRole.all.first { $0.name == name }
   }
   package var views: [ViewDescriptor] {
     records.values.compactMap { if case .view(let view) = $0 { view } else { nil } }.sorted { $0.id < $1.id }
