@@ -89,6 +89,22 @@ BEGIN
 END $$;
 CREATE TRIGGER note_price AFTER INSERT ON noted FOR EACH ROW EXECUTE FUNCTION note_price();
 INSERT INTO looked_up SELECT i, i * 7 % 1000 FROM generate_series(1, 100000) i;
+
+CREATE OR REPLACE FUNCTION is_priced(wanted int) RETURNS bool LANGUAGE sql STABLE SECURITY DEFINER SET search_path = public AS $$
+  SELECT EXISTS (SELECT FROM looked_up WHERE id = wanted AND price > 100)
+$$;
+
+CREATE OR REPLACE FUNCTION number_or_null(t text) RETURNS int LANGUAGE plpgsql AS $$
+BEGIN
+  RETURN t::int;
+EXCEPTION WHEN invalid_text_representation THEN
+  RETURN NULL;
+END $$;
+
+CREATE OR REPLACE FUNCTION prices_from(first int) RETURNS TABLE (price int) LANGUAGE plpgsql STABLE AS $$
+BEGIN
+  RETURN QUERY SELECT l.price FROM looked_up l WHERE l.id BETWEEN first AND first + 2;
+END $$;
 """
 
 INDEXES = ""

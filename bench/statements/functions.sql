@@ -47,3 +47,12 @@ WHERE d @? '$.tags[*] ? (@ > 5)';
 -- 14 roots, logarithms and percentiles
 SELECT round(sum(sqrt(i / 7.0) + ln(i / 7.0)), 6), round(stddev(i / 7.0), 6), percentile_disc(0.99) WITHIN GROUP (ORDER BY i % 999)
 FROM generate_series(1, 20000) i;
+
+-- 15 a function with its owner's rights and a path of its own
+SELECT count(*) FROM generate_series(1, 20000) i WHERE is_priced(i);
+
+-- 16 errors that are caught
+SELECT count(number_or_null(CASE WHEN i % 2 = 0 THEN 'n' ELSE '' END || i)) FROM generate_series(1, 20000) i;
+
+-- 17 a function that gives rows, for each row
+SELECT sum(r.price) FROM generate_series(1, 20000) i, prices_from(i) r;

@@ -15,7 +15,7 @@ extension Activation {
       case .step(let step):
         flow = try runAlone(step)
         // A function that it called may have changed what names mean.
-        isCurrent = made.epoch === session.routineEpoch
+        isCurrent = made.epoch == session.routineEpoch.number
       }
       guard case .on = flow else { return flow }
     }
@@ -31,8 +31,8 @@ extension Activation {
   }
 
   private func made(_ computing: Computing) -> Computing.Made {
-    let epoch = session.routineEpoch
-    for made in computing.made where made.epoch === epoch && areSame(computing.records, made.shapes) { return made }
+    let epoch = session.routineEpoch.number
+    for made in computing.made where made.epoch == epoch && areSame(computing.records, made.shapes) { return made }
     var maker = ComputationMaker(self)
     let parts = maker.parts(computing.steps)
     let shapes = computing.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }

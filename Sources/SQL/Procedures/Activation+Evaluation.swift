@@ -6,8 +6,8 @@ internal import Values
 extension Activation {
   /// What the piece was made into, for the catalog of now and the records as they are.
   func plan(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind {
-    let epoch = session.routineEpoch
-    for plan in piece.plans where plan.epoch === epoch && areSame(piece.records, plan.shapes) { return plan.kind }
+    let epoch = session.routineEpoch.number
+    for plan in piece.plans where plan.epoch == epoch && areSame(piece.records, plan.shapes) { return plan.kind }
     let kind: PiecePlan.Kind
     do throws(SQLError) { kind = try make(piece) } catch { throw explained(error, piece) }
     let shapes = piece.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }

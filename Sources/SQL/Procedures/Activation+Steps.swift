@@ -32,6 +32,7 @@ extension Activation {
   func runAlone(_ step: Step) throws(SQLError) -> Flow {
     location = step.location
     evaluator.arena.reset()
+    defer { renew() }
     return try run(step)
   }
 
@@ -85,7 +86,6 @@ extension Activation {
       guard session.cursors.removeValue(forKey: name) != nil else { throw SQLSession.noCursor(Syntax.Name(name)) }
     case .end(let commits, let chains):
       try session.terminate(commits: commits, chains: chains)
-      renew()
     }
     return .on
   }
@@ -139,6 +139,7 @@ extension Activation {
           handler.conditions.contains { ConditionNames.matches($0, error.state) }
         })
       else { throw unplaced(error) }
+      renew()
       evaluator.arena.reset()
       store(block.state, Value(evaluator.arena.copy(error.state.rawValue)))
       store(block.message, Value(evaluator.arena.copy(error.message)))

@@ -69,9 +69,11 @@ final class Activation {
     setFound(false)
   }
 
-  /// After a step that may have begun another transaction.
+  /// After a step that may have begun another transaction, or changed how values are read and printed.
   func renew() {
-    guard unsafe state.transaction !== session.transaction, session.transaction != nil else { return }
+    let isOver =
+      unsafe state.transaction !== session.transaction || state.settingsGeneration != session.settings.generation
+    guard isOver, session.transaction != nil else { return }
     state.begin(session, [])
     evaluator.refresh()
   }

@@ -219,11 +219,12 @@ final class PiecePlan {
     case fields([CompiledExpression], names: [String], types: [SQLType], of: SQLType, isMissable: Bool)
     case statement(PreparedStatement)
   }
-  let epoch: RoutineEpoch
+  /// `RoutineEpoch.number`.
+  let epoch: Int
   let shapes: [RecordShape?]
   let kind: Kind
 
-  init(_ epoch: RoutineEpoch, _ shapes: [RecordShape?], _ kind: Kind) {
+  init(_ epoch: Int, _ shapes: [RecordShape?], _ kind: Kind) {
     self.epoch = epoch
     self.shapes = shapes
     self.kind = kind
@@ -232,13 +233,16 @@ final class PiecePlan {
 
 /// What names meant when something was planned.
 final class RoutineEpoch {
+  /// What plans know it by, within its session. It keeps programs, and they their plans: a reference would close a circle.
+  let number: Int
   let catalog: CatalogSnapshot
   let searchPath: [String]
   let user: String
   /// The functions that the user may call, by their identity.
   @safe @exclusivity(unchecked) var callable: [ObjectIdentifier: Callable] = [:]
 
-  init(_ catalog: CatalogSnapshot, _ searchPath: [String], _ user: String) {
+  init(number: Int, _ catalog: CatalogSnapshot, _ searchPath: [String], _ user: String) {
+    self.number = number
     self.catalog = catalog
     self.searchPath = searchPath
     self.user = user

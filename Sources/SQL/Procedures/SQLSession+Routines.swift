@@ -40,6 +40,9 @@ struct RoutineState {
   /// What the triggers' functions that run can read of their statement.
   var transitions: [(tables: [String: SetFunction], rows: [String: KeptRows])] = []
   var termination = Termination()
+
+  /// For a session's end. The plans of a trigger's function that writes to its own table keep that function.
+  func dismantle() { for program in programs.values { program.body = .steps(Steps([])) } }
 }
 
 extension SQLSession {
@@ -89,7 +92,7 @@ extension SQLSession {
     }) {
       epoch = known
     } else {
-      epoch = RoutineEpoch(catalog, searchPath, user)
+      epoch = RoutineEpoch(number: (routines.epochs.last?.number ?? 0) + 1, catalog, searchPath, user)
       if routines.epochs.count >= 8 { routines.epochs.removeFirst() }
       routines.epochs.append(epoch)
     }

@@ -29,7 +29,8 @@ extension SQLSession {
       if let new { for (place, value) in zip(table.livePlaces, row) { new[place] = value } }
       return true
     }
-    if transitions == nil, let known = entry.prepared, let computed = known.computed, known.epoch === routineEpoch {
+    if transitions == nil, let known = entry.prepared, let computed = known.computed, known.epoch == routineEpoch.number
+    {
       return try computed.fire(known, table, event, old: old, new: new, into: arena, self)
     }
     var tables: [String: SetFunction] = [:]
@@ -66,7 +67,7 @@ extension SQLSession {
     _ entry: TableTriggers.Entry, _ table: TableDescriptor, hasTables: Bool
   ) throws(SQLError) -> PreparedTrigger {
     let epoch = routineEpoch
-    if let known = entry.prepared, known.epoch === epoch { return known }
+    if let known = entry.prepared, known.epoch == epoch.number { return known }
     let trigger = entry.descriptor
     let program = try self.program(entry.routine, table: table, trigger: hasTables ? trigger.id : nil)
     let prepared = PreparedTrigger(epoch, program, ComputedTrigger(program, self), trigger, table)

@@ -116,7 +116,8 @@ extension Variable {
 final class Computing {
   /// Made for what names meant then, and for the records as they were.
   struct Made {
-    let epoch: RoutineEpoch
+    /// `RoutineEpoch.number`.
+    let epoch: Int
     let shapes: [RecordShape?]
     let parts: [Part]
   }

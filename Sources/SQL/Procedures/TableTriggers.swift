@@ -146,7 +146,9 @@ final class TransitionRows {
 
 /// A trigger's function, and what its TG_ variables are told.
 final class PreparedTrigger {
-  let epoch: RoutineEpoch
+  /// `RoutineEpoch.number`.
+  let epoch: Int
+  private let catalog: CatalogSnapshot
   let program: Program
   /// What the function is where it only computes.
   let computed: ComputedTrigger?
@@ -159,7 +161,7 @@ final class PreparedTrigger {
     _ epoch: RoutineEpoch, _ program: Program, _ computed: ComputedTrigger?, _ trigger: TriggerDescriptor,
     _ table: TableDescriptor
   ) {
-    self.epoch = epoch
+    (self.epoch, catalog) = (epoch.number, epoch.catalog)
     self.program = program
     self.computed = computed
     self.trigger = trigger
@@ -183,7 +185,7 @@ final class PreparedTrigger {
     case "tg_op": return Value(arena.copy(event.verb))
     case "tg_relid": return Value(Int64(table.id.rawValue))
     case "tg_relname", "tg_table_name": return Value(arena.copy(table.name))
-    case "tg_table_schema": return Value(arena.copy(epoch.catalog.schema(table.schema)?.name ?? ""))
+    case "tg_table_schema": return Value(arena.copy(catalog.schema(table.schema)?.name ?? ""))
     case "tg_nargs": return Value(Int64(trigger.arguments.count))
     default:
       // Counted from 0.

@@ -35,7 +35,7 @@ extension SQLSession {
   ///
   /// - Returns: the value to be set.
   func authorize(_ name: String, _ value: String) throws(SQLError) -> String {
-    switch name.lowercased() {
+    switch Settings.folded(name) {
     case "role":
       if value == "none" { return value }
       let catalog = try catalog()
@@ -70,7 +70,8 @@ extension SQLSession {
   }
 
   static func refusePrivileged(_ name: String) throws(SQLError) {
-    guard !["session_replication_role", "max_prepared_transactions"].contains(name.lowercased()) else {
+    let lower = Settings.folded(name)
+    guard lower != "session_replication_role", lower != "max_prepared_transactions" else {
       throw SQLError(.insufficientPrivilege, "permission denied to set parameter \"\(name)\"")
     }
   }

@@ -5,7 +5,7 @@ package import Values
 extension SQLSession {
   /// A setting's value as SHOW prints it; nil if there is none of the name.
   package func setting(_ name: String) -> String? {
-    switch name.lowercased() {
+    switch Settings.folded(name) {
     case "transaction_isolation":
       transaction == nil ? settings.value("default_transaction_isolation") : levelName
     case "transaction_read_only":
@@ -42,10 +42,13 @@ extension SQLSession {
 
   @inline(never)
   private func readSettings() {
-    let names = self.names ?? SessionNames(self)
-    self.names = names
-    cachedFormat = settings.textFormat()
-    cachedFormat.names = names
+    if cachedMeaning != settings.meaning {
+      let names = self.names ?? SessionNames(self)
+      self.names = names
+      cachedFormat = settings.textFormat()
+      cachedFormat.names = names
+      cachedMeaning = settings.meaning
+    }
     let role = settings.value("role") ?? "none"
     cachedUser = role == "none" ? sessionUser : role
     cachedSearchPath = withTemporary(settings.searchPath(user: cachedUser))
@@ -53,42 +56,42 @@ extension SQLSession {
   }
 
   func report(_ name: String) {
-    guard let definition = Settings.byName[name.lowercased()], definition.isReported, let onReportedSetting else {
+    guard let definition = Settings.byName[Settings.folded(name)], definition.isReported, let onReportedSetting else {
       return
     }
     onReportedSetting(definition.name, settings.value(name) ?? "")
   }
 
   func change(_ name: String, to value: String?, local: Bool) throws(SQLError) {
-    let old = settings.values[name.lowercased()]
+    let lower = Settings.folded(name)
+    let old = settings.value(lower)
     var value = value
-    if let written = value, name.lowercased() == "default_text_search_config" { value = try searchSetting(written) }
-    let isUser = name.lowercased() == "role" || name.lowercased() == "session_authorization"
+    if let written = value, lower == "default_text_search_config" { value = try searchSetting(written) }
+    let isUser = lower == "role" || lower == "session_authorization"
     if isUser, routines.definers > 0 {
       throw SQLError(
         .insufficientPrivilege, "cannot set parameter \"\(name)\" within security-definer function")
     }
-    if name.lowercased() == "synod.session_token" { return try setToken(value ?? "") }
+    if lower == "synod.session_token" { return try setToken(value ?? "") }
     if let value {
       let allowed = try authorize(name, value)
       settings.set(name, isUser ? allowed : try Settings.normalised(name, value, current: old))
     } else {
-      if Settings.byName[name.lowercased()] == nil, !name.contains(".") {
+      if Settings.byName[lower] == nil, !name.contains(".") {
         throw SQLError(.undefinedObject, "unrecognized configuration parameter \"\(name)\"")
       }
       settings.reset(name)
     }
-    if name.lowercased() == "synod.idempotency_key", block == .explicit || block == .implicit { try requireNewKey() }
-    if local, localSettings[name.lowercased()] == nil { localSettings[name.lowercased()] = old ?? "" }
-    if !local { localSettings[name.lowercased()] = nil }
-    if name.lowercased() == "plpgsql.variable_conflict" { routines.programs = [:] }
+    if lower == "synod.idempotency_key", block == .explicit || block == .implicit { try requireNewKey() }
+    if local, localSettings[lower] == nil { localSettings[lower] = old ?? "" }
+    if !local { localSettings[lower] = nil }
+    if lower == "plpgsql.variable_conflict" { routines.programs = [:] }
     if routines.depth > 0 {
-      let lower = name.lowercased()
       if local { routines.lastingSettings.remove(lower) } else { routines.lastingSettings.insert(lower) }
     }
     report(name)
     if isUser {
-      if name.lowercased() != "role" { settings.reset("role") }
+      if lower != "role" { settings.reset("role") }
       try userChanged()
       report("is_superuser")
     }

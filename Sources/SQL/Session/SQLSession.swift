@@ -68,6 +68,8 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var transactionStart: Int64 = 0
   @safe @exclusivity(unchecked) var statementStart: Int64 = 0
   var cachedFormat = TextFormat()
+  /// That of the settings when `cachedFormat` was read.
+  var cachedMeaning = UInt64.max
   var names: SessionNames?
   @safe @exclusivity(unchecked) var cachedSearchPath: [String] = []
   @safe @exclusivity(unchecked) var cachedUser = ""
@@ -171,6 +173,7 @@ package final class SQLSession {
   }
 
   deinit {
+    defer { routines.dismantle() }
     endStreams()
     transaction?.rollback()
     if temporary != nil { endTemporary() }
@@ -340,9 +343,7 @@ package final class SQLSession {
     if !rowChanges.isEmpty { returnRows(to: [:]) }
     if transaction != nil, temporary != nil { temporary = temporaryAtBegin }
     if let settingsAtBegin, transaction != nil, settings.generation != settingsAtBegin.generation {
-      let changed = settings.values.filter { settingsAtBegin.values[$0.key] != $0.value }.map(\.key)
-      settings.restore(settingsAtBegin.values)
-      for name in changed { report(name) }
+      for name in settings.restore(settingsAtBegin.values) { report(name) }
     }
     ended()
     if !analyzedTables.isEmpty { settleAnalyzed(isCommitted: false) }

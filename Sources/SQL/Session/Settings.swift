@@ -201,12 +201,11 @@ struct Settings: Sendable {
   static let byName: [String: SettingDefinition] = Dictionary(
     uniqueKeysWithValues: definitions.map { ($0.name.lowercased(), $0) })
 
-  private(set) var values: [String: String] {
-    didSet {
-      known = nil
-      generation &+= 1
-    }
-  }
+  private static let defaults = byName.mapValues(\.initial)
+
+  /// What was ever set, by names in small letters; the rest is as it is defined. Few, for each transaction that sets one has
+  /// a copy.
+  private(set) var values: [String: String]
   /// Another number after each change.
   private(set) var generation: UInt64 = 0
   /// Another number after each change by which a statement's text may mean something else. Many applications set a tenant, a
@@ -217,7 +216,6 @@ struct Settings: Sendable {
 
   init(_ overrides: [String: String]) {
     var values: [String: String] = [:]
-    for definition in Settings.definitions { values[definition.name.lowercased()] = definition.initial }
     for (name, value) in overrides { values[name.lowercased()] = value }
     self.values = values
     initial = values
@@ -273,12 +271,20 @@ struct Settings: Sendable {
     }
   }
 
-  func value(_ name: String) -> String? { values[name.lowercased()] }
-  func isOn(_ name: String) -> Bool { values[name.lowercased()] == "on" }
+  /// In small letters, as most names come.
+  static func folded(_ name: String) -> String {
+    name.utf8.contains { $0 &- 65 < 26 || $0 >= 128 } ? name.lowercased() : name
+  }
+
+  func value(_ name: String) -> String? {
+    let name = Self.folded(name)
+    return values[name] ?? Self.defaults[name]
+  }
+  func isOn(_ name: String) -> Bool { value(name) == "on" }
 
   /// An integer setting in its base unit.
   func integer(_ name: String) -> Int64 {
-    guard let text = values[name.lowercased()], case .integer(_, let unit)? = Settings.byName[name.lowercased()]?.kind
+    guard let text = value(name), text != "0", case .integer(_, let unit)? = Settings.byName[Self.folded(name)]?.kind
     else { return 0 }
     return Settings.parseInteger(text, unit: unit) ?? 0
   }
@@ -418,10 +424,11 @@ struct Settings: Sendable {
 
   /// A number in `unit`, whichever it is written in.
   static func parse(_ text: String, unit: String) -> Double? {
-    let trimmed = text.split(separator: " ").joined()
-    let digits = trimmed.prefix { $0.isNumber || $0 == "-" || $0 == "." }
-    guard let number = Double(digits), abs(number) < 1e15 else { return nil }
-    let suffix = String(trimmed.dropFirst(digits.count))
+    let trimmed = text.utf8.contains(32) ? text.split(separator: " ").joined() : text
+    let end = trimmed.utf8.firstIndex { $0 &- 48 > 9 && $0 != 45 && $0 != 46 } ?? trimmed.endIndex
+    let digits = String(trimmed[..<end])
+    guard let number = Int(digits).map(Double.init) ?? Double(digits), abs(number) < 1e15 else { return nil }
+    let suffix = String(trimmed[end...])
     if suffix.isEmpty { return number }
     guard let (base, factor) = units[suffix], base == unit else { return nil }
     return number * factor
@@ -440,7 +447,8 @@ struct Settings: Sendable {
 
   /// What no plan depends on, as none does on settings with a dot; or kept plans compare by themselves: role and path.
   private static let besideMeaning: Set<String> = [
-    "application_name", "idle_in_transaction_session_timeout", "idle_session_timeout", "lock_timeout", "role",
+    "application_name", "idle_in_transaction_session_timeout", "idle_session_timeout", "is_superuser", "lock_timeout",
+    "role",
     "search_path", "statement_timeout", "synchronous_commit", "work_mem",
   ]
   private static func hasMeaning(_ name: String) -> Bool {
@@ -448,26 +456,44 @@ struct Settings: Sendable {
   }
 
   private mutating func store(_ name: String, _ value: String?) {
-    if Self.hasMeaning(name), values[name] != value { meaning &+= 1 }
+    guard self.value(name) != value else { return }
     values[name] = value
+    generation &+= 1
+    if Self.hasMeaning(name) { meaning &+= 1 }
+    if Self.mayBeFrequent(name) { known = nil }
   }
 
-  mutating func set(_ name: String, _ value: String) { store(name.lowercased(), value) }
-  mutating func reset(_ name: String) {
-    let name = name.lowercased()
-    store(name, initial[name] ?? (isOwn(name) ? "" : nil))
+  /// False of what functions set for each call, and applications for themselves.
+  private static func mayBeFrequent(_ name: String) -> Bool {
+    name.utf8.contains(UInt8(ascii: ".")) ? name.hasPrefix("synod.") : name != "role" && name != "search_path"
   }
-  /// A setting of an application's own that was once set is there to the session's end, and empty where it has no value.
-  mutating func restore(_ values: [String: String]) {
-    let own = self.values.keys.filter { values[$0] == nil && isOwn($0) }
-    if self.values.contains(where: { values[$0.key] != $0.value && Self.hasMeaning($0.key) }) { meaning &+= 1 }
-    self.values = values
-    for name in own { self.values[name] = initial[name] ?? "" }
+
+  mutating func set(_ name: String, _ value: String) { store(Self.folded(name), value) }
+  mutating func reset(_ name: String) {
+    let name = Self.folded(name)
+    store(name, initialValue(name) ?? (isOwn(name) ? "" : nil))
+  }
+  /// Goes back to earlier `values`, and returns the names of those that are others now. A setting of an application's own that
+  /// was once set is there to the session's end, and empty where it has no value.
+  @discardableResult
+  mutating func restore(_ earlier: [String: String]) -> [String] {
+    guard earlier != values else { return [] }
+    var changed: [String] = []
+    for (name, value) in values {
+      let wanted = earlier[name] ?? Self.defaults[name] ?? initial[name] ?? ""
+      guard wanted != value else { continue }
+      store(name, wanted)
+      changed.append(name)
+    }
+    return changed
   }
   private func isOwn(_ name: String) -> Bool { values[name] != nil && Settings.byName[name] == nil }
   /// The settings of applications' own that the session has.
   var ownNames: [String] { values.keys.filter(isOwn) }
-  func initialValue(_ name: String) -> String? { initial[name.lowercased()] }
+  func initialValue(_ name: String) -> String? {
+    let name = Self.folded(name)
+    return initial[name] ?? Self.defaults[name]
+  }
   /// What RESET goes back to.
   mutating func setInitial(_ name: String, _ value: String) {
     initial[name.lowercased()] = value
@@ -475,9 +501,13 @@ struct Settings: Sendable {
   }
 
   /// The schemas of search_path, without those that stand for nothing.
-  func searchPath(user: String) -> [String] {
-    Self.identifiers(value("search_path") ?? "public").map { $0 == "$user" ? user : $0 }
+  mutating func searchPath(user: String) -> [String] {
+    let text = value("search_path") ?? "public"
+    if !paths.contains(where: { $0.text == text }) { paths = paths.suffix(3) + [(text, Self.identifiers(text))] }
+    return paths.first { $0.text == text }?.names.map { $0 == "$user" ? user : $0 } ?? []
   }
+  /// The last ones that were read: a function with a path of its own changes it twice a call.
+  private var paths: [(text: String, names: [String])] = []
 
   /// The names in a list with commas between them: folded, unless they are quoted.
   static func identifiers(_ list: String) -> [String] {
@@ -512,7 +542,7 @@ struct Settings: Sendable {
     format.timeZone = (try? TimeZone.setting(value("timezone") ?? "UTC")) ?? .utc
     format.extraFloatDigits = Int(integer("extra_float_digits"))
     format.byteaHex = value("bytea_output") != "escape"
-    if let style = try? DateStyleSetting(value("datestyle") ?? "ISO, MDY") {
+    if let text = values["datestyle"], text != "ISO, MDY", let style = try? DateStyleSetting(text) {
       format.dateOrder = style.order
       format.dateStyle = style.style
     }
