@@ -21,6 +21,8 @@ package final class CatalogSnapshot: Sendable {
   let partitions: [ObjectID: PartitionMap]
   /// Functions and procedures, by their names; those of one name as they were made.
   package let routines: [String: [Routine]]
+  /// The schemas that have any.
+  let routineSchemas: Set<ObjectID>
   /// Those of users, by their numbers.
   package let roles: [RoleDescriptor]
   private let rolePlaces: [String: Int]
@@ -142,6 +144,7 @@ package final class CatalogSnapshot: Sendable {
       routines[descriptor.name, default: []].append(known ?? Routine(descriptor))
     }
     self.routines = routines
+    routineSchemas = Set(functions.lazy.map(\.schema))
     roles.sort { $0.id < $1.id }
     self.roles = roles
     rolePlaces = Dictionary(zip(roles.map(\.name), roles.indices)) { first, _ in first }

@@ -22,6 +22,10 @@ extension CatalogSnapshot {
   /// What a statement with this search path is bound with.
   func registry(_ builtin: FunctionRegistry, searchPath: [String]) -> FunctionRegistry {
     if routines.isEmpty, signs.isEmpty, !hasTypeFunctions, !hasKnownTypes { return builtin }
+    // Tenants with a schema each, and tables alone in it, have the same functions.
+    let searchPath =
+      hasTypeFunctions
+      ? searchPath : searchPath.filter { schema(named: $0).map { routineSchemas.contains($0.id) } ?? false }
     let (known, checks, older) = registries.withLock {
       ($0.made[searchPath]?.registry, $0.checks[searchPath], $0.older[searchPath])
     }
