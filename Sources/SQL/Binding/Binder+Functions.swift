@@ -416,7 +416,10 @@ extension Binder {
   ) throws(SQLError) -> TypedExpression {
     try refuseAggregateSyntax(call, function.name, at: position)
     let isInList = clause == .select || clause == .orderBy || clause == .groupBy || clause == .insert
-    if !isInList || scope.select == nil, let record = record(of: function, resolved.arguments, at: position) {
+    // For a null a strict function would make no row, where it is to give null.
+    if !isInList || scope.select == nil || function.isStrict,
+      let record = record(of: function, resolved.arguments, at: position)
+    {
       return record
     }
     guard clause != .aggregateArgument else {

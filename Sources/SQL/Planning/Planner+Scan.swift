@@ -89,7 +89,7 @@ extension Planner {
           if let limit, shared > 0 {
             taken = min(resulting, max(limit, 1) + group - 1)
             weight *= min(1, taken / max(resulting, 1))
-            weight += unevenness(of: paths[place], among: paths, total)
+            weight = min(paths[place].weight, weight + unevenness(of: paths[place], among: paths, total))
           }
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
         } else if let limit, resulting > limit {

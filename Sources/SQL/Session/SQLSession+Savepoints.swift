@@ -9,7 +9,7 @@ extension SQLSession {
     savepoints.append(
       (
         name, transaction.savepoint(), ownDefinitions, settings.values, transaction.isReadOnly, deferredChecks.mark,
-        temporary, notificationMark, demandedFences.count, rowChanges
+        temporary, notificationMark, demandedFences.count, localSettings, rowChanges
       ))
   }
 
@@ -46,7 +46,8 @@ extension SQLSession {
     ownDefinitions = savepoints[index].ownDefinitions
     if temporary != nil { temporary = savepoints[index].temporary }
     catalogAtSnapshot = nil
-    settings.restore(savepoints[index].settings)
+    for name in settings.restore(savepoints[index].settings) { report(name) }
+    localSettings = savepoints[index].localSettings
     returnAccess(to: index)
     savepoints.removeSubrange((index + 1)...)
     if !rowChanges.isEmpty { returnRows(to: savepoints[index].rowChanges) }

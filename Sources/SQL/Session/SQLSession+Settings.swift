@@ -92,6 +92,7 @@ extension SQLSession {
     report(name)
     if isUser {
       if lower != "role" { settings.reset("role") }
+      localSettings["is_superuser"] = local ? localSettings["is_superuser"] ?? settings.value("is_superuser") : nil
       try userChanged()
       report("is_superuser")
     }

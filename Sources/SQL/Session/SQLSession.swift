@@ -47,7 +47,7 @@ package final class SQLSession {
     [(
       name: String, savepoint: Savepoint, ownDefinitions: OwnDefinitions?, settings: [String: String], isReadOnly: Bool,
       deferred: DeferredChecks.Mark, temporary: TemporaryObjects?, notifications: SessionNotifications.Mark,
-      fenceCount: Int,
+      fenceCount: Int, localSettings: [String: String],
       rowChanges: [ObjectID: Int]
     )] = []
   /// What this transaction has defined; see SQLSession+Definitions.swift.

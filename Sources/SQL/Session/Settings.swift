@@ -456,11 +456,17 @@ struct Settings: Sendable {
   }
 
   private mutating func store(_ name: String, _ value: String?) {
-    guard self.value(name) != value else { return }
+    guard !Self.isSame(self.value(name), value) else { return }
     values[name] = value
     generation &+= 1
     if Self.hasMeaning(name) { meaning &+= 1 }
     if Self.mayBeFrequent(name) { known = nil }
+  }
+
+  /// Byte for byte: to Swift an accent is the same whether it is a part of its letter or follows it.
+  private static func isSame(_ a: String?, _ b: String?) -> Bool {
+    guard let a, let b else { return a == b }
+    return a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
   }
 
   /// False of what functions set for each call, and applications for themselves.
@@ -475,13 +481,11 @@ struct Settings: Sendable {
   }
   /// Goes back to earlier `values`, and returns the names of those that are others now. A setting of an application's own that
   /// was once set is there to the session's end, and empty where it has no value.
-  @discardableResult
   mutating func restore(_ earlier: [String: String]) -> [String] {
-    guard earlier != values else { return [] }
     var changed: [String] = []
     for (name, value) in values {
       let wanted = earlier[name] ?? Self.defaults[name] ?? initial[name] ?? ""
-      guard wanted != value else { continue }
+      guard !Self.isSame(wanted, value) else { continue }
       store(name, wanted)
       changed.append(name)
     }
@@ -503,8 +507,10 @@ struct Settings: Sendable {
   /// The schemas of search_path, without those that stand for nothing.
   mutating func searchPath(user: String) -> [String] {
     let text = value("search_path") ?? "public"
-    if !paths.contains(where: { $0.text == text }) { paths = paths.suffix(3) + [(text, Self.identifiers(text))] }
-    return paths.first { $0.text == text }?.names.map { $0 == "$user" ? user : $0 } ?? []
+    let known = paths.first { Self.isSame($0.text, text) }?.names
+    let names = known ?? Self.identifiers(text)
+    if known == nil { paths = paths.suffix(3) + [(text, names)] }
+    return names.map { $0 == "$user" ? user : $0 }
   }
   /// The last ones that were read: a function with a path of its own changes it twice a call.
   private var paths: [(text: String, names: [String])] = []
