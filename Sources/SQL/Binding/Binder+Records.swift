@@ -181,7 +181,7 @@ extension Binder {
     return routine.columns(catalog)
   }
 
-  /// A call of such a function as a value, for places where no rows can be made.
+  /// A call of such a function as a value: where no rows can be made, and of a strict one.
   func record(of function: SetFunction, _ arguments: [TypedExpression], at position: Int?) -> TypedExpression? {
     guard let columns = outputs(ofRoutine: function.routine) else { return nil }
     let (types, names) = (columns.map(\.type), RecordView.names(columns.map(\.name)))

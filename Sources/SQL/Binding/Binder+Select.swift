@@ -117,12 +117,12 @@ extension Binder {
         outputs += try fields(operand, scope, clause)
         continue
       }
-      // A literal of a select list stays unknown: a set operation or INSERT around it decides.
       let subqueryCount = subqueries.count
       let bound = try bind(target.expression, scope, clause)
       if subqueries.count > subqueryCount {
         scope.select?.outputsWithSubqueries.append((target.expression, outputs.count))
       }
+      // A literal of a select list stays unknown: a set operation or INSERT around it decides.
       let expression = clause == .select ? bound : try resolver.settle(bound)
       var output = OutputColumn(name: target.alias ?? outputName(target.expression), expression: expression)
       if case .column(let parts) = target.expression.kind {

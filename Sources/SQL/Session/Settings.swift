@@ -448,8 +448,7 @@ struct Settings: Sendable {
   /// What no plan depends on, as none does on settings with a dot; or kept plans compare by themselves: role and path.
   private static let besideMeaning: Set<String> = [
     "application_name", "idle_in_transaction_session_timeout", "idle_session_timeout", "is_superuser", "lock_timeout",
-    "role",
-    "search_path", "statement_timeout", "synchronous_commit", "work_mem",
+    "role", "search_path", "statement_timeout", "synchronous_commit", "work_mem",
   ]
   private static func hasMeaning(_ name: String) -> Bool {
     !name.utf8.contains(UInt8(ascii: ".")) && !besideMeaning.contains(name)
