@@ -85,6 +85,7 @@ let package = Package(
       name: "SQL",
       dependencies: [
         "Encoding", "Platform", "Commits", "Storage", "Transactions", "Syntax", "Values",
+        .product(name: "HashTreeCollections", package: "swift-collections"),
         .product(name: "OrderedCollections", package: "swift-collections"),
       ],
       swiftSettings: strict),

@@ -105,6 +105,9 @@ CREATE OR REPLACE FUNCTION prices_from(first int) RETURNS TABLE (price int) LANG
 BEGIN
   RETURN QUERY SELECT l.price FROM looked_up l WHERE l.id BETWEEN first AND first + 2;
 END $$;
+
+CREATE OR REPLACE FUNCTION dearer_than(least_price int) RETURNS SETOF looked_up LANGUAGE sql STABLE
+AS 'SELECT * FROM looked_up WHERE price > least_price';
 """
 
 INDEXES = ""

@@ -56,3 +56,6 @@ SELECT count(number_or_null(CASE WHEN i % 2 = 0 THEN 'n' ELSE '' END || i)) FROM
 
 -- 17 a function that gives rows, for each row
 SELECT sum(r.price) FROM generate_series(1, 20000) i, prices_from(i) r;
+
+-- 18 one row of a function that is a query, for each row
+SELECT count(*), sum(d.price) FROM generate_series(1, 2000) i JOIN dearer_than(i % 7) d ON d.id = i;

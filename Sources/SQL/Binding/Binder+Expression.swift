@@ -19,7 +19,12 @@ extension Binder {
       return .constant(.text(text), .unknown, at: position)
     case .bits(let text):
       return try resolver.coerce(.constant(.text(text), .unknown, at: position), to: SQLType(.bit), .implicit)
-    case .parameter(let n): return try resolver.parameter(n, at: position)
+    case .parameter(let n):
+      guard let inlinedArguments else { return try resolver.parameter(n, at: position) }
+      guard inlinedArguments.indices.contains(n - 1) else {
+        throw SQLError(.undefinedParameter, "there is no parameter $\(n)", position: position)
+      }
+      return inlinedArguments[n - 1]
     case .column(let parts): return try column(parts, scope, clause, at: syntax.position)
     case .star(let qualifier) where !qualifier.isEmpty:
       // `r.*` is one value where no list is: `new.* IS DISTINCT FROM old.*`.

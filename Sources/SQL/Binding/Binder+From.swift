@@ -361,6 +361,7 @@ extension Binder {
     var columns: [ScopeColumn] = []
     // Of the one function, if its rows are of a composite type.
     var (rowType, whole) = (SQLType.record, TypedExpression?.none)
+    var inlined: LogicalPlan?
     let items = reference.items.flatMap(Self.separated)
     for item in items {
       let definitions = item.columns.isEmpty ? reference.columns : item.columns
@@ -378,7 +379,7 @@ extension Binder {
       var arguments: [TypedExpression] = []
       for argument in given { arguments.append(try bind(argument.value, outer, .fromFunction)) }
       let single = items.count == 1 ? reference.alias?.name : nil
-      if resolver.registry.aggregates[key] != nil, resolver.registry.scalars[key] == nil {
+      if resolver.registry.functions(named: key).isAggregate {
         throw SQLError(
           .groupingError, "aggregate functions are not allowed in functions in FROM",
           position: place(item.call.position))
@@ -405,9 +406,14 @@ extension Binder {
       switch resolved.function {
       case .set(let function):
         let types = function.givesRows ? function.columns.map { SQLType($0.type) } : [resolved.type]
-        let base = newSlots(types)
-        let slots = Array(base..<base + types.count)
-        node.items.append(FunctionScanNode.Item(call: .set(function, resolved.arguments), slots: slots))
+        let slots: [FrameSlot]
+        if items.count == 1, !reference.withOrdinality, let query = inlining(function, resolved.arguments) {
+          (inlined, slots) = query
+        } else {
+          let base = newSlots(types)
+          slots = Array(base..<base + types.count)
+          node.items.append(FunctionScanNode.Item(call: .set(function, resolved.arguments), slots: slots))
+        }
         if types.count == 1, let fields = fieldColumns(of: slots[0], types[0]), definitions.isEmpty, !function.givesRows
         {
           columns += fields
@@ -446,7 +452,7 @@ extension Binder {
     node.alias = name
     var bound = try item(name, nil, columns, reference.alias)
     if items.count == 1, !reference.withOrdinality { (bound.rowType, bound.whole) = (rowType, whole) }
-    return (.function(node), bound)
+    return (inlined ?? .function(node), bound)
   }
 
   // MARK: Joins

@@ -13,7 +13,7 @@ extension Binder {
     if let ranking = WindowFunction(rawValue: name), call.over != nil {
       return try rankingCall(ranking, call, scope, clause, at: position)
     }
-    let isAggregate = resolver.registry.aggregates[key] != nil && resolver.registry.scalars[key] == nil
+    let isAggregate = resolver.registry.functions(named: key).isAggregate
     let inner: Clause = isAggregate ? (call.over == nil ? .aggregateArgument : .window) : clause
     var arguments: [TypedExpression] = []
     for argument in call.arguments {
@@ -45,10 +45,10 @@ extension Binder {
     }
     if name == "pg_collation_for", arguments.count == 1 { return try collation(of: arguments[0], at: position) }
     if call.withinGroup { return try orderedSet(name, call, arguments, scope, clause, at: position) }
-    if WindowFunction(rawValue: name) != nil, resolver.registry.scalars[key] == nil, !isAggregate {
+    if WindowFunction(rawValue: name) != nil, resolver.registry.functions(named: key).scalars.isEmpty, !isAggregate {
       throw SQLError(.windowingError, "window function \(name) requires an OVER clause", position: position)
     }
-    if !resolver.registry.hasFunction(key), resolver.registry.scalars["CALL \(key)"] != nil {
+    if !resolver.registry.hasFunction(key), !resolver.registry.functions(named: "CALL \(key)").scalars.isEmpty {
       let types = arguments.map { SQLType($0.type.id).description }.joined(separator: ", ")
       throw SQLError(
         .wrongObjectType, "\(name)(\(types)) is a procedure", hint: "To call a procedure, use CALL.",
@@ -379,7 +379,7 @@ extension Binder {
   ) throws(SQLError) -> TypedExpression {
     let ranking = HypotheticalRank(rawValue: name)
     guard ranking != nil || ["percentile_cont", "percentile_disc", "mode"].contains(name) else {
-      guard resolver.registry.aggregates[name] == nil else {
+      guard resolver.registry.functions(named: name).aggregates.isEmpty else {
         throw SQLError(
           .wrongObjectType, "\(name) is not an ordered-set aggregate, so it cannot have WITHIN GROUP",
           position: position)

@@ -14,7 +14,7 @@ extension Binder {
     // What is stored is compared with what is written, by the function's name.
     guard function.routine != 0, !isStored, meanings == nil,
       let routine = catalog.routine(ObjectID(function.routine)), routine.isInlinable,
-      routine.inputs.count == arguments.count, !inlinedRoutines.contains(routine.id), mayCall(routine),
+      routine.inputs.count == arguments.count, !inlinedRoutines.contains(routine.id), routine.mayBeCalled(with: rights),
       let parsed = try? SQLParser.parse(routine.body), parsed.count == 1, let value = parsed[0].statement.onlyValue,
       !value.needsStatement(resolver.registry)
     else { return nil }
@@ -36,11 +36,6 @@ extension Binder {
     try checkRights()
     return try resolver.assigned(bound, to: routine.result.unmodified).withoutPositions
   }
-
-  private func mayCall(_ routine: RoutineDescriptor) -> Bool {
-    guard let rights, !rights.isSuperuser else { return true }
-    return rights.privileges(.function, .object(routine.id), owner: routine.owner).contains(.execute)
-  }
 }
 
 extension VariableNames {
@@ -58,6 +53,10 @@ extension VariableNames {
 }
 
 extension RoutineDescriptor {
+  func mayBeCalled(with rights: Rights?) -> Bool {
+    rights?.privileges(.function, .object(id), owner: owner).contains(.execute) ?? true
+  }
+
   /// Whether a call may be replaced by the body, as far as the declaration tells.
   fileprivate var isInlinable: Bool {
     language == "sql" && kind == .function && !isSecurityDefiner && settings.isEmpty && !returnsSet && outputs.isEmpty

@@ -7,6 +7,9 @@ extension Binder {
   func bind(_ query: Syntax.Query, parent: Scope?) throws(SQLError) -> BoundQuery {
     try StackGuard.check()
     let scope = Scope(parent: parent)
+    // FOR UPDATE does not reach the tables of functions.
+    let hidden = query.locking.isEmpty ? nil : caller.take()
+    defer { if let hidden { caller = hidden } }
     if let with = query.with { try self.with(with, scope) }
     switch query.body {
     case .select(let select): return try self.select(select, query, scope)

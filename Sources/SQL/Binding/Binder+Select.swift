@@ -210,7 +210,11 @@ extension Binder {
   private func output(repeatedBy syntax: Syntax.Expression, _ scope: Scope, _ clause: Clause) throws(SQLError) -> Int? {
     guard let outputs = scope.select?.outputsWithSubqueries else { return nil }
     try meter.spend(8 * outputs.count)
-    guard let place = outputs.first(where: { $0.syntax == syntax })?.place else { return nil }
+    // To Swift two texts are equal that differ in how an accent is composed.
+    let same = outputs.first {
+      $0.syntax == syntax && $0.syntax.description.utf8.elementsEqual(syntax.description.utf8)
+    }
+    guard let place = same?.place else { return nil }
     // A view follows what is renamed by the places of its names.
     if meanings != nil { _ = try bind(syntax, scope, clause) }
     return place

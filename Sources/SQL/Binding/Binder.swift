@@ -60,8 +60,14 @@ package final class Binder {
   var callsVolatileRoutines = false
   /// Whether a constant has a word like 'now', also one of a view or of a function that is inlined.
   var mayPass = false
-  /// The functions whose expressions this is within (Binder+Inlining.swift).
+  /// The functions whose expressions or queries this is within (Binder+Inlining.swift).
   var inlinedRoutines: Set<ObjectID> = []
+  /// Nil where functions in FROM are called whatever they are (Binder+InlinedQueries.swift).
+  var caller: Caller?
+  /// What `$n` means within a function's query.
+  var inlinedArguments: [TypedExpression]?
+  /// Where the columns of the last table begin whose rows are locked.
+  var lastLockedSlot: FrameSlot = -1
   /// Tables that a trigger's function can read by name: what its statement changed.
   var transitions: [String: SetFunction] = [:]
   /// The user's functions that the statement calls itself, not through views.

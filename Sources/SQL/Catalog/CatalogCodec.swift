@@ -85,7 +85,7 @@ package enum CatalogRecord: Hashable, Sendable {
 /// Writes and reads the fields of records.
 struct CatalogWriter {
   var writer = ByteWriter(capacity: 256)
-  /// What was named so far, if that is asked (CatalogLocks.swift).
+  /// What was named so far, if that is asked (NamedObjects.swift).
   var named: NamedObjects?
 
   mutating func put(_ value: Int) { put(Int64(value)) }

@@ -45,6 +45,18 @@ struct CatalogLocks {
     }
   }
 
+  /// What has been touched for one catalog to become another.
+  init(from old: CatalogSnapshot, to new: CatalogSnapshot) {
+    let edit = CatalogEdit(from: old, to: new)
+    var changes = CatalogChanges()
+    for (id, entry) in edit.entries {
+      if let entry { changes.put(entry.record) } else if let gone = old.records[id] { changes.remove(gone) }
+    }
+    for (key, text) in edit.comments { changes.comment(key, text) }
+    for (key, list) in edit.access { changes.access(key, list) }
+    self.init(changes, over: old)
+  }
+
   /// The locks of one who changes a table.
   init(changing tables: [TableDescriptor]) {
     for table in tables { add(KeySpace.object(.table, table.id), .update) }
@@ -120,81 +132,5 @@ extension CatalogRecord {
     case .replicaIdentity(let identity): return key(.replicaIdentity, in: identity.table, "")
     case .schema, .role, .publication, .subscription: return key(kind, in: ObjectID(0), name)
     }
-  }
-
-  /// What the record names.
-  fileprivate var named: NamedObjects {
-    var writer = CatalogWriter()
-    writer.named = NamedObjects()
-    write(to: &writer)
-    var named = writer.named ?? NamedObjects()
-    switch self {
-    case .view(let view): named.add(view.query)
-    case .table(let table): if let materialized = table.materialized { named.add(materialized.query) }
-    case .routine(let routine):
-      let aggregate = AggregateBody(routine)
-      if let aggregate { named.types.insert(aggregate.state) }
-      for case .routine(let function)? in [aggregate?.step, aggregate?.final, SignBody(routine)?.function] {
-        named.objects.insert(function)
-      }
-    default: break
-    }
-    return named
-  }
-}
-
-/// The objects that a record names, as its writer comes by them.
-struct NamedObjects {
-  /// Not all of them are numbers of records.
-  var objects: Set<ObjectID> = []
-  var types: Set<SQLType> = []
-  /// What functions and types are called in expressions.
-  private(set) var names: Set<String> = []
-  private(set) var hasExpressions = false
-
-  func without(_ old: NamedObjects?) -> NamedObjects {
-    guard let old else { return self }
-    var rest = self
-    rest.objects.subtract(old.objects)
-    rest.types.subtract(old.types)
-    rest.names.subtract(old.names)
-    return rest
-  }
-
-  mutating func add(_ expression: Syntax.Expression) { look { _ = expression.changed(by: $0) } }
-  mutating func add(_ query: Syntax.Query) { look { _ = query.changed(by: $0) } }
-
-  private mutating func look(_ body: (QueryChange) -> Void) {
-    var (names, objects) = (self.names, self.objects)
-    body(
-      QueryChange(
-        name: { name in
-          names.insert(name.name)
-          return name
-        },
-        expression: { node in
-          switch node.kind {
-          case .function(let call): names.insert(call.name.name)
-          // `16400::regclass`
-          case .cast(let inner, let type, _) where type.name.name == "regclass":
-            if case .number(let text) = inner.kind, let number = UInt32(text) { objects.insert(ObjectID(number)) }
-          default: break
-          }
-          return node
-        }))
-    (self.names, self.objects, hasExpressions) = (names, objects, true)
-  }
-}
-
-extension CatalogChanges {
-  /// What has become of a catalog.
-  init(from old: CatalogSnapshot, to new: CatalogSnapshot) {
-    self.init()
-    for (id, record) in new.records where old.records[id] != record { put(record) }
-    for (id, record) in old.records where new.records[id] == nil { remove(record) }
-    for (key, text) in new.comments where old.comments[key] != text { comment(key, text) }
-    for key in old.comments.keys where new.comments[key] == nil { comment(key, nil) }
-    for (key, list) in new.access where old.access[key] != list { access(key, list) }
-    for key in old.access.keys where new.access[key] == nil { access(key, nil) }
   }
 }

@@ -3,35 +3,25 @@ package import Syntax
 package import Values
 
 // The catalog as one transaction sees it: immutable, shared by all sessions that see the same version.
+//
+// Each is made of an older one, with which it shares what a change has not touched: a definition takes the same time however many
+// relations and functions there are. Schemas, roles, types and operators are lists, made anew when one of their kind changes.
 
 /// Every object of the database at one version of the catalog.
 package final class CatalogSnapshot: Sendable {
   /// The value under `KeySpace.catalogVersion`.
   package let version: UInt64
-  package let records: [ObjectID: CatalogRecord]
-  package let comments: [CommentKey: String]
-  /// Access lists; what has none has the initial one.
-  package let access: [AccessKey: AccessList]
-  package let tables: [ObjectID: TableDescriptor]
-  /// Foreign keys that point at a table, by that table's id; not those that partitions have from their parents.
-  package let referencing: [ObjectID: [Reference]]
-  /// The tables that have a table for a parent, by its id.
-  let children: [ObjectID: [ObjectID]]
-  /// The partitions of the tables that have them.
-  let partitions: [ObjectID: PartitionMap]
+  package let records: CatalogRecords
+  package let comments: Comments
+  package let access: AccessLists
+  private let relations: CatalogRelations
   /// Functions and procedures, by their names; those of one name as they were made.
-  package let routines: [String: [Routine]]
-  /// The schemas that have any.
-  let routineSchemas: Set<ObjectID>
+  package let routines: SharedMap<String, [Routine]>
+  /// Those that extensions have brought, by their numbers.
+  let nativeRoutines: [RoutineDescriptor]
   /// Those of users, by their numbers.
   package let roles: [RoleDescriptor]
   private let rolePlaces: [String: Int]
-  /// Triggers by table, in the order in which they fire: by name.
-  package let triggers: [ObjectID: [TriggerDescriptor]]
-  /// Policies, by table.
-  package let rowSecurity: [ObjectID: RowSecurity]
-  /// By table; those that have none are known by their primary keys.
-  let replicaIdentities: [ObjectID: ReplicaIdentity]
   /// Types that applications have defined, by number: composite types, enums, domains, each behind the one beneath it, and
   /// ranges.
   package let types: [TypeDescriptor]
@@ -45,19 +35,33 @@ package final class CatalogSnapshot: Sendable {
   let searchConfigurations: [UInt32: TextConfiguration]
   /// Whether an extension has brought a type.
   let hasKnownTypes: Bool
-  /// Whether pg_stat_statements was created: figures of statements are written down.
-  let keepsFigures: Bool
-  /// The same as values and written types are read with.
+  /// `types`, as values and written types are read with.
   package let definedTypes: DefinedTypes
-  /// The rows of the views that have triggers, as their functions see them.
-  let viewRows: [ObjectID: TableDescriptor]
   /// What statements are bound with, by search path: see RoutineRegistry.swift.
   let registries: Mutex<KnownRegistries>
   /// Of the tables with partitions or children that were asked for.
   let families = Mutex<[ObjectID: TableFamily]>([:])
-  private let names: [Name: ObjectID]
   private let schemasByName: [String: SchemaDescriptor]
 
+  package var tables: SharedMap<ObjectID, TableDescriptor> { relations.tables }
+  /// Foreign keys that point at a table, by that table's id; not those that partitions have from their parents.
+  package var referencing: SharedMap<ObjectID, [Reference]> { relations.referencing }
+  /// The tables that have a table for a parent, by its id.
+  var children: SharedMap<ObjectID, [ObjectID]> { relations.children }
+  /// The partitions of the tables that have them.
+  var partitions: SharedMap<ObjectID, PartitionMap> { relations.partitions }
+  /// Triggers by table, in the order in which they fire: by name.
+  package var triggers: SharedMap<ObjectID, [TriggerDescriptor]> { relations.triggers }
+  /// Policies, by table.
+  package var rowSecurity: SharedMap<ObjectID, RowSecurity> { relations.rowSecurity }
+  /// By table; those that have none are known by their primary keys.
+  var replicaIdentities: SharedMap<ObjectID, ReplicaIdentity> { relations.replicaIdentities }
+  /// The rows of the views that have triggers, as their functions see them.
+  var viewRows: SharedMap<ObjectID, TableDescriptor> { relations.viewRows }
+  /// Whether pg_stat_statements was created: figures of statements are written down.
+  let keepsFigures: Bool
+
+  package typealias Comments = SharedMap<CommentKey, String>
   package struct CommentKey: Hashable, Sendable {
     package var object: ObjectID
     /// A column's number, or 0.
@@ -71,127 +75,98 @@ package final class CatalogSnapshot: Sendable {
     package let table: ObjectID
     package let key: ForeignKey
   }
-  private struct Name: Hashable {
-    let schema: ObjectID
-    let name: String
-  }
 
-  package init(
-    version: UInt64, records: [ObjectID: CatalogRecord], comments: [CommentKey: String],
-    access: [AccessKey: AccessList] = [:], like old: CatalogSnapshot? = nil
-  ) {
+  /// Without any object.
+  static let empty = CatalogSnapshot(version: 0, CatalogEdit(), of: nil)
+
+  init(version: UInt64, _ edit: CatalogEdit, of old: CatalogSnapshot?) {
     self.version = version
-    self.records = records
-    self.comments = comments
-    self.access = access
-    var indexes: [ObjectID: [IndexDescriptor]] = [:]
-    var names: [Name: ObjectID] = [:]
-    var schemas: [String: SchemaDescriptor] = [:]
-    var tableRecords: [TableRecord] = []
-    var functions: [RoutineDescriptor] = []
-    var signs: [RoutineDescriptor] = []
-    var roles: [RoleDescriptor] = []
-    var triggers: [ObjectID: [TriggerDescriptor]] = [:]
-    var types: [TypeDescriptor] = []
-    var rowSecurity: [ObjectID: RowSecurity] = [:]
-    var identities: [ObjectID: ReplicaIdentity] = [:]
-    names.reserveCapacity(records.count)
-    for record in records.values {
-      switch record {
-      case .schema(let schema):
-        schemas[schema.name] = schema
-        if schema.id == .temporarySchema { schemas["pg_temp"] = schema }
-      case .table(let table):
-        names[Name(schema: table.schema, name: table.name)] = table.id
-        tableRecords.append(table)
-      case .index(let index):
-        names[Name(schema: index.schema, name: index.name)] = index.id
-        indexes[index.table, default: []].append(index)
-      case .view(let view): names[Name(schema: view.schema, name: view.name)] = view.id
-      case .sequence(let sequence): names[Name(schema: sequence.schema, name: sequence.name)] = sequence.id
-      case .role(let role): roles.append(role)
-      case .publication, .subscription: break
-      case .replicaIdentity(let identity): identities[identity.table] = identity
-      case .rowSecurity(let security): rowSecurity[security.table] = security
-      case .type(let type):
-        types.append(type)
-        // They share their names with relations.
-        if type.attributes != nil { names[Name(schema: type.schema, name: type.name)] = type.id }
-      case .routine(let routine) where routine.isSign: signs.append(routine)
-      case .routine(let routine): functions.append(routine)
-      case .trigger(let trigger): triggers[trigger.table, default: []].append(trigger)
-      }
+    var (comments, access) = (old?.comments ?? Comments(), old?.access ?? AccessLists())
+    for (key, text) in edit.comments { comments[key] = text }
+    for (key, list) in edit.access { access[key] = list }
+    (self.comments, self.access) = (comments, access)
+    var (records, relations) = (old?.records ?? CatalogRecords(), old?.relations ?? CatalogRelations())
+    let steps = records.take(edit.entries)
+    relations.follow(steps, records)
+    (self.records, self.relations) = (records, relations)
+
+    /// One kind's objects by their numbers; nil where the steps leave them as they are.
+    func changed<T>(
+      _ known: @autoclosure () -> [T]?, _ id: (T) -> ObjectID, _ pick: (CatalogRecord) -> T?
+    ) -> [T]? {
+      let own = steps.filter { $0.records.contains { pick($0) != nil } }
+      if own.isEmpty { return nil }
+      let ids = Set(own.map(\.id))
+      let kept = (known() ?? []).filter { !ids.contains(id($0)) }
+      return (kept + own.compactMap { $0.new.flatMap { pick($0.record) } }).sorted { id($0) < id($1) }
     }
-    var tables: [ObjectID: TableDescriptor] = [:]
-    tables.reserveCapacity(tableRecords.count)
-    var referencing: [ObjectID: [Reference]] = [:]
-    for record in tableRecords {
-      let own = (indexes[record.id] ?? []).sorted { $0.id < $1.id }
-      // A table that did not change keeps its descriptor, and with it what was compiled for it.
-      if let known = old?.tables[record.id], known.record == record, known.indexes.sorted(by: { $0.id < $1.id }) == own
-      {
-        tables[record.id] = known
-      } else {
-        tables[record.id] = TableDescriptor(record, indexes: own)
-      }
-      for key in record.foreignKeys where key.parent == nil {
-        referencing[key.referencedTable, default: []].append(Reference(table: record.id, key: key))
-      }
+
+    let schemas = changed(old?.ownSchemas, \.id) { if case .schema(let schema) = $0 { schema } else { nil } }
+    if let schemas {
+      var byName = Dictionary(schemas.map { ($0.name, $0) }) { _, later in later }
+      if let own = schemas.first(where: { $0.id == .temporarySchema }) { byName["pg_temp"] = own }
+      schemasByName = byName
+      storedPath = ["public"] + byName.keys.filter { $0 != "public" }.sorted()
+    } else {
+      (schemasByName, storedPath) = (old?.schemasByName ?? [:], old?.storedPath ?? ["public"])
     }
-    var routines: [String: [Routine]] = [:]
-    for descriptor in functions.sorted(by: { $0.id < $1.id }) {
-      let known = old?.routines[descriptor.name]?.first { $0.descriptor == descriptor }
-      routines[descriptor.name, default: []].append(known ?? Routine(descriptor))
+
+    if let roles = changed(old?.roles, \.id, { if case .role(let role) = $0 { role } else { nil } }) {
+      self.roles = roles
+      rolePlaces = Dictionary(zip(roles.map(\.name), roles.indices)) { first, _ in first }
+    } else {
+      (roles, rolePlaces) = (old?.roles ?? [], old?.rolePlaces ?? [:])
     }
-    self.routines = routines
-    routineSchemas = Set(functions.lazy.map(\.schema))
-    roles.sort { $0.id < $1.id }
-    self.roles = roles
-    rolePlaces = Dictionary(zip(roles.map(\.name), roles.indices)) { first, _ in first }
-    self.signs = signs.sorted { $0.id < $1.id }
-    searchConfigurations = TextConfiguration.own(signs)
-    self.triggers = triggers.mapValues { $0.sorted { ($0.name, $0.id) < ($1.name, $1.id) } }
-    self.tables = tables
-    self.rowSecurity = rowSecurity
-    replicaIdentities = identities
-    var viewRows: [ObjectID: TableDescriptor] = [:]
-    for id in triggers.keys {
-      guard case .view(let view)? = records[id] else { continue }
-      let made = TableDescriptor(rowsOf: view)
-      let known = old?.viewRows[id]
-      viewRows[id] = known?.record == made.record ? known : made
-    }
-    self.viewRows = viewRows
-    var children: [ObjectID: [ObjectID]] = [:]
-    for record in tableRecords where !record.parents.isEmpty {
-      for parent in record.parents { children[parent, default: []].append(record.id) }
-    }
-    self.children = children.mapValues { $0.sorted() }
-    var partitions: [ObjectID: PartitionMap] = [:]
-    for record in tableRecords {
-      guard let key = record.partitionKey else { continue }
-      partitions[record.id] = PartitionMap(
-        key, (children[record.id] ?? []).compactMap { id in tables[id]?.bound.map { (id, $0) } })
-    }
-    self.partitions = partitions
-    self.referencing = referencing.mapValues { list in list.sorted { $0.key.id < $1.key.id } }
-    self.types = types.sorted { $0.id < $1.id }
-    hasTypeFunctions = types.contains { $0.domain != nil || $0.multirange != nil }
+
+    routines = Self.routines(old?.routines ?? SharedMap(), after: steps)
     keepsFigures = routines["pg_stat_statements_reset"] != nil
-    hasKnownTypes = types.contains { $0.definition == .known }
-    let (known, knownSchemas) = (names, schemas)
-    definedTypes = CatalogSnapshot.defined(self.types, records, like: old?.definedTypes) { name, schema in
-      knownSchemas[schema].flatMap { known[Name(schema: $0.id, name: name)] }
+    let natives = changed(old?.nativeRoutines, \.id) { record -> RoutineDescriptor? in
+      guard case .routine(let routine) = record, !routine.isSign else { return nil }
+      return routine.language == RoutineDescriptor.nativeLanguage ? routine : nil
     }
-    storedPath = ["public"] + schemas.keys.filter { $0 != "public" }.sorted()
-    self.names = names
-    schemasByName = schemas
-    registries = Mutex(KnownRegistries())
-    if let old { inheritRegistries(of: old) }
+    nativeRoutines = natives ?? old?.nativeRoutines ?? []
+    let signs = changed(old?.signs, \.id) { if case .routine(let sign) = $0, sign.isSign { sign } else { nil } }
+    self.signs = signs ?? old?.signs ?? []
+    searchConfigurations = signs.map { TextConfiguration.own($0) } ?? old?.searchConfigurations ?? [:]
+
+    let types = changed(old?.types, \.id) { if case .type(let type) = $0 { type } else { nil } }
+    self.types = types ?? old?.types ?? []
+    hasTypeFunctions = types?.contains { $0.domain != nil || $0.multirange != nil } ?? old?.hasTypeFunctions ?? false
+    hasKnownTypes = types?.contains { $0.definition == .known } ?? old?.hasKnownTypes ?? false
+    let composites = Self.composites(records) { [names = relations.names, schemasByName] name, schema in
+      schemasByName[schema].flatMap { names[CatalogRelations.Name(schema: $0.id, name: name)] }
+    }
+    if let old, types == nil, schemas == nil {
+      definedTypes = DefinedTypes(old.definedTypes, composites: composites)
+    } else {
+      definedTypes = Self.defined(self.types, records, composites, like: old?.definedTypes)
+    }
+    registries = Mutex(old?.registries.withLock { $0 }.after(steps, records) ?? KnownRegistries())
   }
 
-  /// Whether schemas have the same names: what finds functions by them finds the same.
-  func hasSameSchemas(as other: CatalogSnapshot) -> Bool { schemasByName == other.schemasByName }
+  private static func routines(
+    _ old: SharedMap<String, [Routine]>, after steps: [CatalogRecords.Step]
+  ) -> SharedMap<String, [Routine]> {
+    var (routines, gone) = (old, Set<ObjectID>())
+    var added: [String: [Routine]] = [:]
+    for step in steps {
+      if case .routine(let routine)? = step.old?.record, !routine.isSign {
+        gone.insert(step.id)
+        added[routine.name, default: []] += []
+      }
+      if case .routine(let routine)? = step.new?.record, !routine.isSign {
+        added[routine.name, default: []].append(Routine(routine))
+      }
+    }
+    for (name, new) in added {
+      let all = (old[name] ?? []).filter { !gone.contains($0.descriptor.id) } + new
+      routines[name] = all.isEmpty ? nil : all.sorted { $0.descriptor.id < $1.descriptor.id }
+    }
+    return routines
+  }
+
+  /// The catalog with a change, at the next version.
+  func applying(_ edit: CatalogEdit) -> CatalogSnapshot { CatalogSnapshot(version: version + 1, edit, of: self) }
 
   // MARK: Looking up
 
@@ -204,14 +179,13 @@ package final class CatalogSnapshot: Sendable {
     guard case .schema(let schema) = records[id] else { return nil }
     return schema
   }
-  package var schemas: [SchemaDescriptor] {
-    (SystemRelation.schemas + schemasByName.filter { $0.key == $0.value.name }.values).sorted { $0.name < $1.name }
-  }
+  package var schemas: [SchemaDescriptor] { (SystemRelation.schemas + ownSchemas).sorted { $0.name < $1.name } }
+  private var ownSchemas: [SchemaDescriptor] { schemasByName.compactMap { $0.key == $0.value.name ? $0.value : nil } }
 
   /// The relation `name` in the schema `schema`.
   package func relation(_ name: String, in schema: ObjectID) -> Relation? {
     if let system = SystemRelation.named(name, in: schema) { return .system(system) }
-    guard let id = names[Name(schema: schema, name: name)] else { return nil }
+    guard let id = relations.names[.init(schema: schema, name: name)] else { return nil }
     return relation(id)
   }
 
@@ -253,28 +227,46 @@ package final class CatalogSnapshot: Sendable {
   package func role(named name: String) -> RoleDescriptor? {
     rolePlaces[name].map { roles[$0] } ?? PredefinedRole.all.first { $0.name == name }
   }
-  package var views: [ViewDescriptor] {
-    records.values.compactMap { if case .view(let view) = $0 { view } else { nil } }.sorted { $0.id < $1.id }
+
+  /// What may depend on an object: all that names its number, or has one of the words in an expression.
+  func naming(_ id: ObjectID, or words: [String] = []) -> CatalogSelection {
+    CatalogSelection(records.naming(id, or: words), of: self)
   }
-  package var sequences: [SequenceDescriptor] {
-    records.values.compactMap { if case .sequence(let sequence) = $0 { sequence } else { nil } }
-      .sorted { $0.id < $1.id }
+  /// The same for a type, and for those that come with it.
+  func naming(_ type: TypeDescriptor) -> CatalogSelection {
+    naming(type.id, or: [type.name, type.multirange].compactMap(\.self).flatMap { [$0, "_" + $0] })
   }
-  package var indexes: [IndexDescriptor] {
-    records.values.compactMap { if case .index(let index) = $0 { index } else { nil } }.sorted { $0.id < $1.id }
+  var everything: CatalogSelection { CatalogSelection(records.all, of: self) }
+  package var views: [ViewDescriptor] { everything.views }
+  package var sequences: [SequenceDescriptor] { everything.sequences }
+  package var indexes: [IndexDescriptor] { everything.indexes }
+  /// The sequences that go with a table.
+  func sequences(of table: ObjectID) -> [SequenceDescriptor] {
+    naming(table).sequences.filter { $0.ownerTable == table }
   }
+  /// The views and materialized views that read a relation, or name a type.
+  func queries(using id: ObjectID) -> [ViewDescriptor] { naming(id).queries.filter { $0.dependencies.contains(id) } }
+  /// Functions and procedures, as they were made.
+  func routines(named name: String) -> [RoutineDescriptor] { routines[name]?.map(\.descriptor) ?? [] }
   package var allRoutines: [RoutineDescriptor] {
     routines.values.joined().map(\.descriptor).sorted { $0.id < $1.id }
+  }
+  package func routine(_ id: ObjectID) -> RoutineDescriptor? {
+    if case .routine(let routine) = records[id] { routine } else { nil }
+  }
+  /// The same as it is called.
+  func callable(_ id: ObjectID) -> Routine? {
+    routine(id).flatMap { routines[$0.name] }?.first { $0.descriptor.id == id }
   }
   /// What a trigger belongs to: a table, or the rows of a view.
   func owner(of trigger: TriggerDescriptor) -> TableDescriptor? { tables[trigger.table] ?? viewRows[trigger.table] }
   package var allTriggers: [TriggerDescriptor] { triggers.values.joined().sorted { $0.id < $1.id } }
-  package func routine(_ id: ObjectID) -> RoutineDescriptor? {
-    if case .routine(let routine) = records[id] { routine } else { nil }
-  }
   package var allTables: [TableDescriptor] { tables.values.sorted { $0.id < $1.id } }
   package func sequence(_ id: ObjectID) -> SequenceDescriptor? {
     if case .sequence(let sequence) = records[id] { sequence } else { nil }
+  }
+  func trigger(_ id: ObjectID) -> TriggerDescriptor? {
+    if case .trigger(let trigger) = records[id] { trigger } else { nil }
   }
   package func index(_ id: ObjectID) -> IndexDescriptor? {
     if case .index(let index) = records[id] { index } else { nil }

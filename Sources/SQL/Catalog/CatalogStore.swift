@@ -61,15 +61,16 @@ package enum CatalogStore {
   package static func load(_ transaction: Transaction, _ cache: CatalogCache) throws(SQLError) -> CatalogSnapshot {
     let version = try version(transaction)
     if let known = cache.find(version) { return known }
-    let snapshot = try read(transaction, version, like: cache.newest())
+    let snapshot = try read(transaction, version, like: cache.newest() ?? .empty)
     cache.add(snapshot)
     return snapshot
   }
 
   private static func read(
-    _ transaction: Transaction, _ version: UInt64, like old: CatalogSnapshot?
+    _ transaction: Transaction, _ version: UInt64, like old: CatalogSnapshot
   ) throws(SQLError) -> CatalogSnapshot {
-    var records: [ObjectID: CatalogRecord] = [:]
+    var edit = CatalogEdit()
+    var found = Set<ObjectID>(minimumCapacity: old.records.entries.count)
     try forEach(transaction, KeySpace.catalogObjects) { (key, value) throws(SQLError) in
       guard key.count == 7 else { throw CatalogReader.damaged("a key of \(key.count) bytes") }
       guard let kind = CatalogObjectKind(rawValue: key[2]) else {
@@ -77,20 +78,28 @@ package enum CatalogStore {
           .objectNotInState, "the catalog has objects of kind \(key[2]), which this program does not know",
           hint: "Open the database with the program that wrote it, or a later one.")
       }
-      let record = try CatalogRecord(kind, value)
-      records[record.id] = record
+      var id = ObjectID(key[3...].reduce(0) { $0 << 8 | UInt32($1) })
+      if old.records.entries[id]?.bytes != value {
+        let record = try CatalogRecord(kind, value)
+        id = record.id
+        edit.entries[id] = CatalogRecords.Entry(record, bytes: value)
+      }
+      found.insert(id)
     }
-    var comments: [CatalogSnapshot.CommentKey: String] = [:]
+    for (id, _) in old.records.entries where !found.contains(id) { edit.entries[id] = .some(nil) }
+    var comments = CatalogSnapshot.Comments()
     try forEach(transaction, KeySpace.comments) { (key, value) throws(SQLError) in
       guard key.count == 10 else { throw CatalogReader.damaged("a comment's key of \(key.count) bytes") }
       let words = [2, 6].map { start in key[start..<start + 4].reduce(UInt32(0)) { $0 << 8 | UInt32($1) } }
       comments[.init(ObjectID(words[0]), Int(words[1]))] = String(decoding: value, as: UTF8.self)
     }
-    var access: [AccessKey: AccessList] = [:]
+    var access = AccessLists()
     try forEach(transaction, KeySpace.accessLists) { (key, value) throws(SQLError) in
       access[try AccessKey(key: key)] = try AccessList(value)
     }
-    return CatalogSnapshot(version: version, records: records, comments: comments, access: access, like: old)
+    edit.change(old.comments, to: comments)
+    edit.change(old.access, to: access)
+    return CatalogSnapshot(version: version, edit, of: old)
   }
 
   private static func forEach(
@@ -139,16 +148,6 @@ package struct CatalogChanges: Sendable {
 
   package mutating func access(_ key: AccessKey, _ list: AccessList?) { access[key] = .some(list) }
 
-  /// Takes in what was changed afterwards.
-  mutating func add(_ later: CatalogChanges) {
-    let gone = Set(later.removed.map(\.id))
-    if !gone.isEmpty { access = access.filter { !gone.contains($0.key.object) } }
-    records.merge(later.records) { $1 }
-    removed += later.removed
-    comments.merge(later.comments) { $1 }
-    access.merge(later.access) { $1 }
-  }
-
   /// The changes to objects of one kind, and all others.
   func divided(
     records isOwn: (CatalogRecord) -> Bool, objects: (ObjectID) -> Bool
@@ -164,52 +163,5 @@ package struct CatalogChanges: Sendable {
       if belongs(key.object) { own.access[key] = .some(list) } else { others.access[key] = .some(list) }
     }
     return (own, others)
-  }
-
-  /// Carries the changes out.
-  func change(
-    _ all: inout [ObjectID: CatalogRecord], _ texts: inout [CatalogSnapshot.CommentKey: String],
-    _ lists: inout [AccessKey: AccessList]
-  ) {
-    for (id, record) in records { all[id] = record }
-    for (key, text) in comments { texts[key] = text }
-    lists = accessLists(over: lists)
-  }
-
-  /// The access lists with these changes; those of removed objects go with them.
-  private func accessLists(over old: [AccessKey: AccessList]) -> [AccessKey: AccessList] {
-    var all = old
-    if !removed.isEmpty, !all.isEmpty {
-      let gone = Set(removed.map(\.id))
-      all = all.filter { !gone.contains($0.key.object) && !($0.key.kind != 0 && gone.contains(ObjectID($0.key.sub))) }
-    }
-    for (key, list) in access { all[key] = list }
-    return all
-  }
-
-  /// The catalog with these changes, at the next version.
-  package func applied(to old: CatalogSnapshot) -> CatalogSnapshot {
-    var (all, texts, lists) = (old.records, old.comments, old.access)
-    change(&all, &texts, &lists)
-    return CatalogSnapshot(version: old.version + 1, records: all, comments: texts, access: lists, like: old)
-  }
-
-  /// Writes the changes.
-  package func write(_ transaction: Transaction, over old: CatalogSnapshot) throws(SQLError) {
-    let lists = accessLists(over: old.access)
-    try sqlErrors { () throws(TransactionError) in
-      for record in removed { try transaction.delete(record.key) }
-      for (_, record) in records { if let record { try transaction.put(record.key, record.encoded()) } }
-      for (key, text) in comments {
-        let bytes = KeySpace.comment(key.object, key.subobject)
-        if let text {
-          try transaction.put(bytes, [UInt8](text.utf8))
-        } else if old.comments[key] != nil {
-          try transaction.delete(bytes)
-        }
-      }
-      for (key, list) in lists where old.access[key] != list { try transaction.put(key.bytes, list.encoded()) }
-      for key in old.access.keys where lists[key] == nil { try transaction.delete(key.bytes) }
-    }
   }
 }

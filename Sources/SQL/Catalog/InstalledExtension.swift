@@ -38,12 +38,11 @@ extension RoutineDescriptor {
 
 extension CatalogSnapshot {
   package var extensions: [InstalledExtension] {
-    let native = allRoutines.filter { $0.language == RoutineDescriptor.nativeLanguage }
     let procedures = InstalledExtension(
       id: .procedures, name: "plpgsql", version: "1.0", schema: .systemSchema, owner: .bootstrapRole, functions: [])
     return [procedures]
       + Extension.all.compactMap { known in
-        let functions = native.filter { $0.body == known.name }
+        let functions = nativeRoutines.filter { $0.body == known.name }
         let type = known.types.first.flatMap { self.type(ObjectID($0.rawValue)) }
         guard let id = type?.id ?? functions.first?.id, let schema = type?.schema ?? functions.first?.schema,
           let owner = type?.owner ?? functions.first?.owner

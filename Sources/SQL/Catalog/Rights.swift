@@ -28,8 +28,8 @@ extension ObjectID {
 
 extension CatalogSnapshot {
   package func role(_ id: ObjectID) -> RoleDescriptor? {
-    if case .role(let role)? = records[id], role.id == id { return role }
-    return roles.first { $0.id == id } ?? PredefinedRole.all.first { $0.id == id }
+    if case .role(let role)? = records[id] { return role }
+    return PredefinedRole.all.first { $0.id == id }
   }
   /// The roles of users, and the predefined ones.
   package var allRoles: [RoleDescriptor] { (roles + PredefinedRole.all).sorted { $0.id < $1.id } }

@@ -65,9 +65,11 @@ struct SimpleView {
         let name = call.name.name
         if call.over != nil {
           found.insert(.window)
-        } else if registry.aggregates[name] != nil, registry.scalars[name] == nil {
+        } else if registry.functions(named: name).isAggregate {
           found.insert(.aggregate)
-        } else if registry.sets[name] != nil || registry.sets[call.name.parts.joined(separator: ".")] != nil {
+        } else if !registry.functions(named: name).sets.isEmpty
+          || !registry.functions(named: call.name.parts.joined(separator: ".")).sets.isEmpty
+        {
           found.insert(.set)
         }
         return node

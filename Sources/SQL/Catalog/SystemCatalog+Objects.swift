@@ -94,7 +94,7 @@ extension SystemCatalog {
       "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl text[]"
     ) { context throws(SQLError) in
       var rows: [Row] = []
-      let keys = context.catalog.access.keys.filter { $0.kind != 0 }
+      let keys = context.catalog.access.defaults.keys
       for (index, key) in keys.sorted(by: { $0.bytes.lexicographicallyPrecedes($1.bytes) }).enumerated() {
         rows.append([
           int(9000 + index), oid(key.object), int(Int(key.sub)),

@@ -118,8 +118,8 @@ extension Activation {
   /// `SELECT expression`; of a function that returns a record, its columns.
   private func query(of tree: Syntax.Expression, _ registry: FunctionRegistry) -> Syntax.Query {
     var select = Syntax.Select()
-    if case .function(let call) = tree.kind, let sets = registry.sets[call.name.parts.joined(separator: ".")],
-      sets.contains(where: { $0.columns.count > 1 })
+    if case .function(let call) = tree.kind,
+      registry.functions(named: call.name.parts.joined(separator: ".")).sets.contains(where: { $0.columns.count > 1 })
     {
       select.targets = [Syntax.Target(expression: Syntax.Expression(.star([])))]
       select.from = [.function(Syntax.FunctionReference(tree))]

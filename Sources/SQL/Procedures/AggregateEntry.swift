@@ -42,28 +42,29 @@ enum AggregateEntry {
     var name: String
 
     init?(
-      _ function: AggregateBody.Function, _ catalog: CatalogSnapshot, _ registry: FunctionRegistry,
-      _ builtIn: FunctionRegistry
+      _ function: AggregateBody.Function, _ catalog: CatalogSnapshot, _ builtIn: FunctionRegistry,
+      _ registry: (String) -> FunctionRegistry
     ) {
       switch function {
       case .builtIn(let name): (self.registry, self.name) = (builtIn, name)
       case .routine(let id):
         guard let known = catalog.routine(id), let schema = catalog.schema(known.schema) else { return nil }
-        (self.registry, name) = (registry, "\(schema.name).\(known.name)")
+        name = "\(schema.name).\(known.name)"
+        self.registry = registry(name)
       }
     }
   }
 
-  /// - Parameter registry: the functions that aggregates are made of.
+  /// - Parameter registry: gives one that has the functions of a name with its schema.
   static func make(
-    _ routine: Routine, _ name: String, _ catalog: CatalogSnapshot, _ registry: FunctionRegistry,
-    _ builtIn: FunctionRegistry
+    _ routine: Routine, _ name: String, _ catalog: CatalogSnapshot, _ builtIn: FunctionRegistry,
+    registry: (String) -> FunctionRegistry
   ) -> AggregateFunction? {
     let descriptor = routine.descriptor
-    guard let body = AggregateBody(descriptor), let step = Support(body.step, catalog, registry, builtIn) else {
+    guard let body = AggregateBody(descriptor), let step = Support(body.step, catalog, builtIn, registry) else {
       return nil
     }
-    let final = body.final.flatMap { Support($0, catalog, registry, builtIn) }
+    let final = body.final.flatMap { Support($0, catalog, builtIn, registry) }
     let types = descriptor.inputs.map(\.type.id)
     let specialise: @Sendable ([SQLType]) throws(SQLError) -> AggregateFunction = { (given) throws(SQLError) in
       var element: TypeID?

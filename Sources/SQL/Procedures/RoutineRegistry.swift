@@ -7,71 +7,146 @@ internal import Values
 // The built-in functions come first, then those of the schemas on the path: of several that take the same types the first is
 // meant. Every function is there as `schema.name` too, procedures as `CALL name`, and what takes its variadic array whole as
 // `VARIADIC name`. A function whose last arguments may be left out has an entry for each number of them.
+// Entries are made when a statement first names them.
 
-/// The registries of a catalog.
-struct KnownRegistries {
-  /// By search path, with the constraints of the domains, by their numbers.
-  var made: [[String]: (registry: FunctionRegistry, domains: [UInt32: DomainCheck])] = [:]
-  /// Constraints that an older catalog had made, for domains that are still the same.
+/// What a catalog has made for statements to be bound with.
+struct KnownRegistries: Sendable {
+  /// The built-in registry with what extensions, operators and types add; by search path where types bring functions. With the
+  /// constraints of the domains, by their numbers.
+  var bases: [[String]: (registry: FunctionRegistry, domains: [UInt32: DomainCheck])] = [:]
+  /// Constraints that an older catalog had made, for domains that may still be the same.
   var checks: [[String]: [UInt32: DomainCheck]] = [:]
-  /// Registries of an older catalog that lack nothing but the functions of some names.
-  var older: [[String]: (registry: FunctionRegistry, domains: [UInt32: DomainCheck], lacks: [String])] = [:]
+  /// By search path.
+  var functions: [[String]: KnownFunctions] = [:]
+
+  /// What holds for a newer catalog: so most definitions cost the same however many operators and domains there are.
+  func after(_ steps: [CatalogRecords.Step], _ records: CatalogRecords) -> KnownRegistries {
+    if bases.isEmpty, checks.isEmpty { return KnownRegistries() }
+    var hasSameDomains = true
+    for step in steps {
+      for record in step.records {
+        switch record {
+        case .schema where step.old != nil: return KnownRegistries()
+        case .routine(let routine):
+          // Operators and constraints call functions.
+          guard step.old == nil, !routine.isSign, routine.language != RoutineDescriptor.nativeLanguage else {
+            return KnownRegistries()
+          }
+        case .type(let type) where type.definition == .known || type.multirange != nil: return KnownRegistries()
+        case .type(let type) where type.domain != nil: hasSameDomains = false
+        // Constraints over rows read fields by their places, which may be others.
+        case .type, .table, .view:
+          let rows = record.kind == .type ? step.id : ObjectID(TypeID(composite: step.id.rawValue)?.rawValue ?? 0)
+          if !records.naming(rows).isEmpty { return KnownRegistries() }
+        default: break
+        }
+      }
+    }
+    return KnownRegistries(
+      bases: hasSameDomains ? bases : [:], checks: checks.merging(bases.mapValues(\.domains)) { _, newer in newer })
+  }
+}
+
+/// The entries for the names that statements with one search path have called.
+final class KnownFunctions: Sendable {
+  fileprivate let byName = Mutex<[String: Overloads]>([:])
 }
 
 extension CatalogSnapshot {
   /// What a statement with this search path is bound with.
   func registry(_ builtin: FunctionRegistry, searchPath: [String]) -> FunctionRegistry {
-    if routines.isEmpty, signs.isEmpty, !hasTypeFunctions, !hasKnownTypes { return builtin }
-    // Tenants with a schema each, and tables alone in it, have the same functions.
-    let searchPath =
-      hasTypeFunctions
-      ? searchPath : searchPath.filter { schema(named: $0).map { routineSchemas.contains($0.id) } ?? false }
-    let (known, checks, older) = registries.withLock {
-      ($0.made[searchPath]?.registry, $0.checks[searchPath], $0.older[searchPath])
-    }
+    withRoutines(base(builtin, searchPath: hasTypeFunctions ? searchPath : []), builtin, searchPath)
+  }
+
+  private func base(_ builtin: FunctionRegistry, searchPath: [String]) -> FunctionRegistry {
+    if nativeRoutines.isEmpty, signs.isEmpty, !hasTypeFunctions, !hasKnownTypes { return builtin }
+    let (known, checks) = registries.withLock { ($0.bases[searchPath]?.registry, $0.checks[searchPath]) }
     if let known { return known }
-    if let older {
-      var registry = older.registry
-      for name in older.lacks { _ = add(routines[name] ?? [], named: name, to: &registry, builtin, searchPath) }
-      keep(registry, older.domains, searchPath)
-      return registry
-    }
     var registry = builtin
     let extensions = self.extensions
     for item in extensions { item.known?.extend?(&registry) }
-    var aggregates: [(routine: Routine, name: String)] = []
-    for (name, list) in routines { aggregates += add(list, named: name, to: &registry, builtin, searchPath) }
     for item in extensions { registry.add(item.operators) }
     for sign in signs { registry.add(sign, self, builtin) }
     addRanges(to: &registry, searchPath: searchPath)
+    // Constraints call functions. What is made for them lacks the domains, and is not kept for statements.
+    registry = withRoutines(registry, builtin, searchPath, KnownFunctions())
     let domains = addDomains(to: &registry, searchPath: searchPath, known: checks ?? [:])
-    let plain = registry
-    for (routine, name) in aggregates {
-      if let entry = AggregateEntry.make(routine, name, self, plain, builtin) { registry.add(entry) }
+    registry.defined = nil
+    registries.withLock { [registry] known in
+      if known.bases.count + known.checks.count >= 64 { (known.bases, known.checks) = ([:], [:]) }
+      known.bases[searchPath] = (registry, domains)
     }
-    keep(registry, domains, searchPath)
     return registry
   }
 
-  private func keep(_ registry: FunctionRegistry, _ domains: [UInt32: DomainCheck], _ searchPath: [String]) {
-    registries.withLock { known in
-      if known.made.count >= 4 { known.made.removeAll() }
-      known.made[searchPath] = (registry, domains)
+  /// The result keeps the catalog, which therefore must not keep it.
+  private func withRoutines(
+    _ base: FunctionRegistry, _ builtin: FunctionRegistry, _ searchPath: [String], _ given: KnownFunctions? = nil
+  ) -> FunctionRegistry {
+    if routines.isEmpty { return base }
+    let known =
+      given
+      ?? registries.withLock { all in
+        if let known = all.functions[searchPath] { return known }
+        if all.functions.count >= 1024 { all.functions = [:] }
+        let made = KnownFunctions()
+        all.functions[searchPath] = made
+        return made
+      }
+    var registry = base
+    registry.defined = { key in
+      if let found = known.byName.withLock({ $0[key] }) { return found }
+      guard let made = self.overloads(key, base, builtin, searchPath) else { return nil }
+      // Expressions are the same only where their entries are.
+      return known.byName.withLock { all in
+        if all[key] == nil { all[key] = made }
+        return all[key]
+      }
     }
+    return registry
   }
 
-  /// Adds the functions and procedures of one name.
-  ///
-  /// - Returns: the aggregates, under the names that they are to have.
-  private func add(
-    _ list: [Routine], named name: String, to registry: inout FunctionRegistry, _ builtin: FunctionRegistry,
-    _ searchPath: [String]
-  ) -> [(routine: Routine, name: String)] {
+  /// What a name of the registry means; nil where no function of the user's has a part in that.
+  private func overloads(
+    _ key: String, _ base: FunctionRegistry, _ builtin: FunctionRegistry, _ searchPath: [String]
+  ) -> Overloads? {
+    var name = key
+    let isVariadic = name.drop(prefix: "VARIADIC ")
     // What is stored means the built-in functions whatever else has their names.
-    registry.keep(name, as: Binder.builtInPrefix + name)
-    registry.keep("VARIADIC \(name)", as: "VARIADIC \(Binder.builtInPrefix)\(name)")
+    if name.drop(prefix: Binder.builtInPrefix) {
+      return routines[name] == nil ? nil : base.functions(named: (isVariadic ? "VARIADIC " : "") + name)
+    }
+    _ = name.drop(prefix: "CALL ")
+    let meant = visible(name, builtin, searchPath) + qualified(name)
+    if meant.isEmpty { return nil }
+    var made = FunctionRegistry()
+    for routine in meant {
+      guard routine.descriptor.kind == .aggregate else {
+        made.add(routine, self, as: name)
+        continue
+      }
+      let entry = AggregateEntry.make(routine, name, self, builtin) { step in
+        var steps = FunctionRegistry()
+        for routine in qualified(step) { steps.add(routine, self, as: step) }
+        var registry = base
+        registry.defined = { [found = steps.functions(named: step)] in $0 == step ? found : nil }
+        return registry
+      }
+      if let entry { made.add(entry) }
+    }
+    var all = base.functions(named: key)
+    let own = made.functions(named: key)
+    all.scalars += own.scalars
+    all.aggregates += own.aggregates
+    all.sets += own.sets
+    return all
+  }
+
+  /// The functions and procedures that a name without a schema means.
+  private func visible(_ name: String, _ builtin: FunctionRegistry, _ searchPath: [String]) -> [Routine] {
+    guard let list = routines[name] else { return [] }
     var seen: Set<[TypeID]> = []
-    var aggregates: [(routine: Routine, name: String)] = []
+    var found: [Routine] = []
     for path in searchPath {
       // Functions of the session's own are called with their schema alone, so that none stands in for another's.
       guard let schema = schema(named: path), schema.id != .temporarySchema else { continue }
@@ -80,75 +155,34 @@ extension CatalogSnapshot {
         // What the system has of the same name and types hides it.
         let own = routine.descriptor.kind == .function ? builtin.scalars[name] ?? [] : []
         if own.contains(where: { $0.variadic == nil && $0.arguments == types }) { continue }
-        guard seen.insert(types).inserted else { continue }
-        if routine.descriptor.kind == .aggregate { aggregates.append((routine, name)) }
-        registry.add(routine, self, as: name)
+        if seen.insert(types).inserted { found.append(routine) }
       }
     }
-    for routine in list {
-      guard let schema = schema(routine.descriptor.schema) else { continue }
-      let name = "\(schema.name).\(routine.descriptor.name)"
-      if routine.descriptor.kind == .aggregate { aggregates.append((routine, name)) }
-      registry.add(routine, self, as: name)
-    }
-    return aggregates
+    return found
   }
 
-  /// Takes over what an older catalog has made, as far as nothing that it is made of has changed: so most definitions cost the
-  /// same however many functions and domains there are.
-  func inheritRegistries(of old: CatalogSnapshot) {
-    guard let added = functionsAdded(since: old) else { return }
-    let before = old.registries.withLock { $0 }
-    // Constraints over rows read fields by their places, which may be others.
-    let domains = types.filter { $0.domain != nil }
-    guard !domains.contains(where: { $0.domain?.base.id.isOfRows == true }) else { return }
-    let hasSameDomains = domains == old.types.filter { $0.domain != nil }
-    registries.withLock { known in
-      if hasSameDomains {
-        if added.isEmpty { known.made = before.made }
-        known.older = before.older.mapValues { ($0.registry, $0.domains, $0.lacks + added) }
-        if !added.isEmpty {
-          for (path, made) in before.made { known.older[path] = (made.registry, made.domains, added) }
-        }
-        if known.older.count > 8 { known.older = [:] }
-      }
-      known.checks = before.checks.merging(before.made.mapValues(\.domains)) { _, newer in newer }
+  /// Those that `schema.name` means; either part may have dots of its own.
+  private func qualified(_ key: String) -> [Routine] {
+    let bytes = key.utf8
+    var found: [Routine] = []
+    for dot in bytes.indices where bytes[dot] == UInt8(ascii: ".") {
+      let (place, name) = (bytes[..<dot], bytes[bytes.index(after: dot)...])
+      guard let list = routines[String(decoding: name, as: UTF8.self)],
+        let schema = schema(named: String(decoding: place, as: UTF8.self)), schema.name.utf8.count == place.count
+      else { continue }
+      found += list.filter { $0.descriptor.schema == schema.id }
     }
-  }
-
-  /// The names of functions that came, where nothing else changed of what registries are made of; nil if something did.
-  private func functionsAdded(since old: CatalogSnapshot) -> [String]? {
-    guard signs == old.signs, routines.count >= old.routines.count, hasSameSchemas(as: old),
-      types.filter(\.bringsFunctions) == old.types.filter(\.bringsFunctions)
-    else { return nil }
-    var added: [String] = []
-    for (name, own) in routines {
-      guard let others = old.routines[name] else {
-        // Those of an extension come with operators.
-        let bringsMore = own.contains {
-          $0.descriptor.kind == .aggregate || $0.descriptor.language == RoutineDescriptor.nativeLanguage
-        }
-        guard !bringsMore, !types.contains(where: { $0.name == name }) else { return nil }
-        added.append(name)
-        continue
-      }
-      guard own.count == others.count,
-        zip(own, others).allSatisfy({ $0 === $1 && isSame($0.descriptor.result.id, as: old) })
-      else { return nil }
-    }
-    return routines.count == old.routines.count + added.count ? added : nil
-  }
-
-  /// Whether a type has the same fields: functions that return rows have them for columns.
-  private func isSame(_ type: TypeID, as old: CatalogSnapshot) -> Bool {
-    guard type.isComposite else { return true }
-    return [ObjectID(type.rawValue), ObjectID(type.relation)].allSatisfy { records[$0] == old.records[$0] }
+    return found
   }
 }
 
-extension TypeDescriptor {
-  /// Those of extensions, and ranges, which have constructors.
-  fileprivate var bringsFunctions: Bool { definition == .known || multirange != nil }
+extension String {
+  /// - Returns: whether the text began so.
+  fileprivate mutating func drop(prefix: String) -> Bool {
+    guard utf8.starts(with: prefix.utf8) else { return false }
+    self = String(decoding: utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
+    return true
+  }
 }
 
 extension FunctionRegistry {
@@ -182,10 +216,7 @@ extension FunctionRegistry {
       function = builtin.scalars[name]?.first { $0.variadic == nil && $0.arguments == types }?
         .known(as: name, routine: sign.id.rawValue)
     case .routine(let id):
-      let routine = catalog.routine(id).flatMap { known in
-        catalog.routines[known.name]?.first { $0.descriptor.id == id }
-      }
-      function = routine.map {
+      function = catalog.callable(id).map {
         RoutineEntry.scalar(
           $0, $0.descriptor.name, $0.descriptor.inputs.map(\.type.id), nil,
           known: $0.descriptor.isPolymorphic ? nil : [])

@@ -38,7 +38,7 @@ extension SQLSession {
       if let full, full.parameters[index].mode == .out { continue }
       arguments.append(try bind(index, argument.value))
     }
-    if registry.scalars["CALL \(name)"] == nil, registry.hasFunction(name) {
+    if registry.functions(named: "CALL \(name)").scalars.isEmpty, registry.hasFunction(name) {
       let types = arguments.map { SQLType($0.type.id).description }.joined(separator: ", ")
       throw SQLError(
         .wrongObjectType, "\(name)(\(types)) is not a procedure", hint: "To call a function, use SELECT.",

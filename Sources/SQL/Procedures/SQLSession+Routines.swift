@@ -85,7 +85,7 @@ extension SQLSession {
   @discardableResult
   func refreshEpoch() -> RoutineEpoch {
     routines.casts = routines.casts.filter { !$0.key.contains(where: \.needsCatalog) }
-    let catalog = (try? self.catalog()) ?? CatalogSnapshot(version: 0, records: [:], comments: [:])
+    let catalog = (try? self.catalog()) ?? .empty
     let epoch: RoutineEpoch
     if let known = routines.epochs.first(where: {
       $0.catalog === catalog && $0.user == user && $0.searchPath == searchPath

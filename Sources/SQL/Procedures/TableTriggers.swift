@@ -42,7 +42,7 @@ final class TableTriggers {
     self.role = role
     var entries: [Entry] = []
     for trigger in catalog.triggers[table.id] ?? [] where trigger.isActive(role) {
-      let written = catalog.routines.values.joined().first { $0.descriptor.id == trigger.function }
+      let written = catalog.callable(trigger.function)
       guard let routine = written ?? RoutineDescriptor.systemTrigger(trigger.function).map(Routine.init) else {
         continue
       }

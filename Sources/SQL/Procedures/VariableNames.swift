@@ -76,8 +76,14 @@ extension Syntax.Expression {
       case .quantified(let quantified): if case .query = quantified.source { found = true }
       case .function(let call):
         let name = call.name.name
-        let isOther = registry.scalars[name] == nil && registry.scalars[call.name.parts.joined(separator: ".")] == nil
-        if call.over != nil || call.isStar || call.withinGroup || isOther || registry.sets[name] != nil { found = true }
+        let isOther =
+          registry.functions(named: name).scalars.isEmpty
+          && registry.functions(named: call.name.parts.joined(separator: ".")).scalars.isEmpty
+        if call.over != nil || call.isStar || call.withinGroup || isOther
+          || !registry.functions(named: name).sets.isEmpty
+        {
+          found = true
+        }
       default: break
       }
       return node

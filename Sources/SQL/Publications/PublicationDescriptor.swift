@@ -102,7 +102,7 @@ package struct ReplicaIdentity: Hashable, Sendable {
 
 extension CatalogSnapshot {
   package var publications: [PublicationDescriptor] {
-    records.values.compactMap { if case .publication(let publication) = $0 { publication } else { nil } }
+    everything.publications
       .sorted { $0.id < $1.id }
   }
 

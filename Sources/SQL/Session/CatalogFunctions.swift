@@ -89,7 +89,7 @@ extension FunctionRegistry {
         throw SQLError(
           .undefinedColumn, "column \"\(a[1].string)\" of relation \"\(table.name)\" does not exist")
       }
-      let sequence = system.catalog.sequences.first { $0.ownerTable == table.id && $0.ownerColumn == column.number }
+      let sequence = system.catalog.sequences(of: table.id).first { $0.ownerColumn == column.number }
       return CatalogCall.text(sequence.map { CatalogText.qualified($0.name, $0.schema, system.catalog) }, c)
     }
     for arguments in [[TypeID.oid], [.oid, .bool]] {

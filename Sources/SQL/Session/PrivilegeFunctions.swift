@@ -161,7 +161,7 @@ struct PrivilegeInquiry {
 
   init(role: Value.Named?, rights text: String, _ context: EvaluationContext) throws(SQLError) {
     system = try CatalogCall.context(context)
-    var descriptor = system.catalog.role(named: system.user)
+    let descriptor: RoleDescriptor?
     if let role {
       descriptor =
         role.isNumber ? system.catalog.role(role.id) : system.catalog.role(named: role.text)
@@ -169,9 +169,16 @@ struct PrivilegeInquiry {
       guard descriptor != nil || role.isNumber || role.text == "public" else {
         throw SQLError(.undefinedObject, "role \"\(role.text)\" does not exist")
       }
+    } else {
+      descriptor = system.catalog.role(named: system.user)
     }
     rights = Rights(descriptor, system.catalog)
-    wanted = text.split(separator: ",").map { part in
+    let isWord = !text.isEmpty && text.utf8.allSatisfy { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0 | 0x20) }
+    wanted = isWord ? [(text.uppercased(), false)] : Self.listed(text)
+  }
+
+  private static func listed(_ text: String) -> [(text: String, withGrant: Bool)] {
+    text.split(separator: ",").map { part in
       var words = part.split(separator: " ").map { $0.uppercased() }
       let withGrant = words.count > 3 && words.suffix(3) == ["WITH", "GRANT", "OPTION"]
       let withAdmin = words.count > 3 && words.suffix(3) == ["WITH", "ADMIN", "OPTION"]
@@ -241,13 +248,12 @@ struct PrivilegeInquiry {
 
   /// A function of the user's; nil for a built-in one.
   func routine(_ object: Value.Named) throws(SQLError) -> RoutineDescriptor? {
-    let all = system.catalog.allRoutines
-    if object.isNumber { return all.first { $0.id == object.id } }
+    if object.isNumber { return system.catalog.callable(object.id)?.descriptor }
     let (written, types) = try Signatures.read(object.text)
     let name = try SQLParser.parseQualifiedName(written)
     let schemas = name.schema.map { [$0] } ?? system.searchPath
-    let found = all.first { routine in
-      routine.name == name.name && routine.inputs.map(\.type.id) == types.compactMap(\.self)
+    let found = system.catalog.routines(named: name.name).first { routine in
+      routine.inputs.map(\.type.id) == types.compactMap(\.self)
         && schemas.contains(system.catalog.schema(routine.schema)?.name ?? "")
     }
     if found == nil { _ = try Signatures.procedure(object.text) }

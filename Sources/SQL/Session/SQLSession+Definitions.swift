@@ -27,7 +27,7 @@ struct OwnDefinitions {
   private(set) var base: CatalogSnapshot
   /// The same with what the transaction has changed.
   private(set) var catalog: CatalogSnapshot
-  private var changes = CatalogChanges()
+  private var changes = CatalogEdit()
   /// Whether others find `catalog` under its version once the transaction is committed.
   var isNewest = false
 
@@ -36,15 +36,15 @@ struct OwnDefinitions {
     catalog = base
   }
 
-  mutating func add(_ later: CatalogChanges) {
+  mutating func add(_ later: CatalogEdit) {
     changes.add(later)
-    catalog = later.applied(to: catalog)
+    catalog = catalog.applying(later)
   }
 
   /// Others have committed definitions.
   mutating func move(to base: CatalogSnapshot) {
     self.base = base
-    catalog = changes.applied(to: base)
+    catalog = base.applying(changes)
   }
 }
 
@@ -153,9 +153,11 @@ extension SQLSession {
       for lock in locks.ordered { _ = try transaction.lock(lock.key, lock.strength, .wait) }
     }
     try requireNoOthers(locks, since: start)
-    try changes.write(transaction, over: try sharedCatalog())
+    let shared = try sharedCatalog()
+    let edit = CatalogEdit(changes, over: shared.access)
+    try edit.write(transaction, over: shared)
     var own = if let ownDefinitions { ownDefinitions } else { OwnDefinitions(over: try committedCatalog()) }
-    own.add(changes)
+    own.add(edit)
     ownDefinitions = own
   }
 
@@ -164,7 +166,7 @@ extension SQLSession {
     guard let start, let transaction else { return }
     let newest = try newestCommittedCatalog(transaction)
     guard newest.version != start.version,
-      locks.conflicts(with: CatalogLocks(CatalogChanges(from: start, to: newest), over: start))
+      locks.conflicts(with: CatalogLocks(from: start, to: newest))
     else { return }
     throw SQLError(
       .serializationFailure, "could not serialize access due to concurrent changes",

@@ -286,6 +286,7 @@ extension SQLSession {
     binder.resolver.allowsParameters = !prepared.isSimple
     binder.variables = prepared.variables
     binder.transitions = prepared.transitions
+    binder.allowInlinedQueries()
     return binder
   }
 

@@ -80,6 +80,7 @@ extension SQLSession {
     func make(for values: ParameterValues?) throws(SQLError) -> (Binder, PlannedStatement) {
       let binder = try makeBinder(parameterTypes: types)
       binder.variables = prepared.variables
+      binder.allowInlinedQueries()
       return (binder, try SQLSession.plan(statement, binder, makePlanner(binder, values: values)))
     }
     var (binder, plan) = try make(for: nil)

@@ -27,7 +27,7 @@ extension SQLSession: StatementServices {
 
   func systemContext() -> SystemContext {
     SystemContext(
-      catalog: (try? catalog()) ?? CatalogSnapshot(version: 0, records: [:], comments: [:]),
+      catalog: (try? catalog()) ?? .empty,
       sequences: database.sequences, statistics: database.statistics, searchPath: searchPath,
       database: database.options.name, user: user, sessionUser: sessionUser,
       server: database.activityProvider, manager: database.manager, leases: database.leases, slots: database.slots,

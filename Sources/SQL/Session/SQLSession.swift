@@ -62,7 +62,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var temporaryAtBegin: TemporaryObjects?
   /// Where temporary rows lay that this transaction has made or dropped.
   @safe @exclusivity(unchecked) var touchedStorages: Set<ObjectID> = []
-  @safe @exclusivity(unchecked) var seenCatalog: (shared: CatalogSnapshot, generation: UInt64, all: CatalogSnapshot)?
+  @safe @exclusivity(unchecked) var seenCatalog: SeenCatalog?
   /// The catalog that was read last, and the newest snapshot that is known to show it.
   @safe @exclusivity(unchecked) var catalogAtSnapshot: (version: Version, catalog: CatalogSnapshot)?
   @safe @exclusivity(unchecked) var transactionStart: Int64 = 0

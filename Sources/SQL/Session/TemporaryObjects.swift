@@ -19,9 +19,9 @@ internal import Values
 
 /// What a session made for itself, and how it changes the catalog that the session sees.
 struct TemporaryObjects {
-  private(set) var records: [ObjectID: CatalogRecord]
-  private(set) var comments: [CatalogSnapshot.CommentKey: String] = [:]
-  private(set) var access: [AccessKey: AccessList]
+  private(set) var records = SharedMap<ObjectID, CatalogRecords.Entry>()
+  private var comments = CatalogSnapshot.Comments()
+  private var access = AccessLists()
   /// What becomes of tables when a transaction commits: emptied or dropped.
   var onCommit: [ObjectID: Syntax.CreateTable.OnCommit] = [:]
   /// Every state has its own.
@@ -32,17 +32,17 @@ struct TemporaryObjects {
 
   init(session: UInt64) {
     schemaName = "pg_temp_\(session)"
-    records = [.temporarySchema: .schema(SchemaDescriptor(id: .temporarySchema, name: schemaName))]
+    records[.temporarySchema] = CatalogRecords.Entry(.schema(SchemaDescriptor(id: .temporarySchema, name: schemaName)))
     // Nobody else can name it.
     let everybody = AccessEntry(grantee: nil, grantor: .bootstrapRole, privileges: SecuredKind.schema.all)
-    access = [.object(.temporarySchema): AccessList(entries: [everybody])]
+    access[.object(.temporarySchema)] = AccessList(entries: [everybody])
     generation = Self.generations.add(1, ordering: .relaxed).newValue
   }
 
   /// The tables, views and sequences.
   var relations: [ObjectID] {
-    records.values.compactMap { record in
-      switch record {
+    records.values.compactMap { entry in
+      switch entry.record {
       case .table(let table): table.id
       case .view(let view): view.id
       case .sequence(let sequence): sequence.ownerTable == nil ? sequence.id : nil
@@ -53,8 +53,8 @@ struct TemporaryObjects {
 
   /// Where rows, index entries and the states of sequences lie.
   var storages: Set<ObjectID> {
-    records.values.reduce(into: []) { found, record in
-      switch record {
+    records.values.reduce(into: []) { found, entry in
+      switch entry.record {
       case .table(let table): found.insert(table.storage)
       case .index(let index): found.insert(index.storage)
       case .sequence(let sequence): found.insert(sequence.storage)
@@ -82,28 +82,40 @@ struct TemporaryObjects {
   mutating func apply(_ changes: CatalogChanges) -> CatalogChanges {
     // Constraints have comments as well.
     var own = Set(records.keys)
-    let known = Array(records.values) + changes.records.values.compactMap { $0 }
+    let kept = records.values.map(\.record)
+    let known = kept + changes.records.values.compactMap { $0 }
     for case .table(let table) in known where owns(.table(table)) {
       own.insert(table.id)
       own.formUnion(table.checks.map(\.id) + table.foreignKeys.map(\.id))
     }
-    for case .index(let index) in records.values { if let constraint = index.constraint { own.insert(constraint) } }
+    for case .index(let index) in kept { if let constraint = index.constraint { own.insert(constraint) } }
     let (mine, others) = changes.divided(records: owns, objects: own.contains)
     guard !mine.isEmpty else { return others }
-    mine.change(&records, &comments, &access)
+    let edit = CatalogEdit(mine, over: access)
+    for (id, entry) in edit.entries { records[id] = entry }
+    for (key, text) in edit.comments { comments[key] = text }
+    for (key, list) in edit.access { access[key] = list }
     onCommit = onCommit.filter { records[$0.key] != nil }
     generation = Self.generations.add(1, ordering: .relaxed).newValue
     return others
   }
 
-  /// The catalog with these objects.
-  func over(_ shared: CatalogSnapshot, like old: CatalogSnapshot?) -> CatalogSnapshot {
-    CatalogSnapshot(
-      version: Self.generations.add(1, ordering: .relaxed).newValue,
-      records: shared.records.merging(records) { _, own in own },
-      comments: shared.comments.merging(comments) { _, own in own },
-      access: shared.access.merging(access) { _, own in own }, like: old ?? shared)
+  /// The catalog with these objects, made of the one that the session saw before.
+  func over(_ shared: CatalogSnapshot, after seen: SeenCatalog?) -> CatalogSnapshot {
+    var edit = CatalogEdit(from: seen?.shared ?? shared, to: shared)
+    for id in seen?.objects.records.keys ?? [] { edit.entries[id] = .some(nil) }
+    for (id, entry) in records { edit.entries[id] = entry }
+    edit.change(seen?.objects.comments ?? CatalogSnapshot.Comments(), to: comments)
+    edit.change(seen?.objects.access ?? AccessLists(), to: access)
+    return CatalogSnapshot(version: Self.generations.add(1, ordering: .relaxed).newValue, edit, of: seen?.all ?? shared)
   }
+}
+
+/// The catalog that a session with objects of its own sees, and what it is made of.
+struct SeenCatalog {
+  let shared: CatalogSnapshot
+  let objects: TemporaryObjects
+  let all: CatalogSnapshot
 }
 
 extension ObjectID {
@@ -117,12 +129,16 @@ extension SQLSession {
   /// The catalog of the database, with the session's own objects.
   func seen(_ shared: CatalogSnapshot) -> CatalogSnapshot {
     guard let temporary else { return shared }
-    if let known = seenCatalog, known.shared === shared, known.generation == temporary.generation { return known.all }
-    let old = seenCatalog?.all
+    if seenCatalog?.shared === shared, seenCatalog?.objects.generation == temporary.generation,
+      let all = seenCatalog?.all
+    {
+      return all
+    }
+    let old = seenCatalog
     // The making asks for types itself, for how the columns of tables lie: it finds the database's, not a catalog to be made.
-    seenCatalog = (shared, temporary.generation, shared)
-    let all = temporary.over(shared, like: old)
-    seenCatalog = (shared, temporary.generation, all)
+    seenCatalog = SeenCatalog(shared: shared, objects: temporary, all: shared)
+    let all = temporary.over(shared, after: old)
+    seenCatalog = SeenCatalog(shared: shared, objects: temporary, all: all)
     return all
   }
 

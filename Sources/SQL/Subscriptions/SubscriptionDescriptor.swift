@@ -61,7 +61,7 @@ extension SubscriptionDescriptor {
 
 extension CatalogSnapshot {
   package var subscriptions: [SubscriptionDescriptor] {
-    records.values.compactMap { if case .subscription(let subscription) = $0 { subscription } else { nil } }
+    everything.subscriptions
       .sorted { $0.id < $1.id }
   }
 

@@ -1,5 +1,5 @@
-// All functions, operators, casts and aggregates, by name. A value: the catalog's functions are added to a copy of
-// `builtin` once, at start, and the result is shared.
+// All functions, operators, casts and aggregates, by name. A value: a database's operators and casts are added to a copy of
+// the built-in one, and its functions, of which there may be thousands, are asked for when a statement names them.
 
 /// When a cast applies by itself: pg_cast.castcontext.
 package enum CastContext: UInt8, Comparable, Sendable {
@@ -23,12 +23,25 @@ package struct CastEntry: Sendable {
   }
 }
 
+/// The functions of one name.
+package struct Overloads: Sendable {
+  package var scalars: [ScalarFunction] = []
+  package var aggregates: [AggregateFunction] = []
+  package var sets: [SetFunction] = []
+
+  package init() {}
+  package var isEmpty: Bool { scalars.isEmpty && aggregates.isEmpty && sets.isEmpty }
+  /// Whether a call is that of an aggregate whatever its arguments are.
+  package var isAggregate: Bool { !aggregates.isEmpty && scalars.isEmpty }
+}
+
 /// The functions that statements can name.
 package struct FunctionRegistry: Sendable {
   struct CastKey: Hashable, Sendable {
     let source: TypeID
     let target: TypeID
   }
+  // What was added; `functions(named:)` has those of `defined` too.
   package private(set) var scalars: [String: [ScalarFunction]] = [:]
   package private(set) var sets: [String: [SetFunction]] = [:]
   package private(set) var aggregates: [String: [AggregateFunction]] = [:]
@@ -37,6 +50,9 @@ package struct FunctionRegistry: Sendable {
   private(set) var casts: [CastKey: CastEntry] = [:]
   /// What checks that a value is one of a domain, and gives it back; by the domain's number.
   package var domains: [UInt32: ScalarFunction] = [:]
+
+  /// All that a name means where a database has functions of it.
+  package var defined: (@Sendable (String) -> Overloads?)?
 
   /// Of these very operators and casts.
   private(set) var choices = OperatorChoices()
@@ -53,13 +69,6 @@ package struct FunctionRegistry: Sendable {
   package mutating func add(_ cast: CastEntry) {
     casts[CastKey(source: cast.source, target: cast.target)] = cast
     choices = OperatorChoices()
-  }
-
-  /// Keeps what `name` means under `other` too, where what is added later to `name` is not.
-  package mutating func keep(_ name: String, as other: String) {
-    if let known = scalars[name] { scalars[other] = known }
-    if let known = sets[name] { sets[other] = known }
-    if let known = aggregates[name] { aggregates[other] = known }
   }
 
   /// Gives the functions behind operators PostgreSQL's names, under which they can be called: `int4pl(1, 2)` is `1 + 2`.
@@ -97,10 +106,15 @@ package struct FunctionRegistry: Sendable {
     operators[name]?.first { $0.left == left && $0.right == right }
   }
 
-  /// Whether any function, aggregate or set function has the name.
-  package func hasFunction(_ name: String) -> Bool {
-    scalars[name] != nil || sets[name] != nil || aggregates[name] != nil
+  package func functions(named name: String) -> Overloads {
+    if let known = defined?(name) { return known }
+    var found = Overloads()
+    (found.scalars, found.aggregates, found.sets) = (scalars[name] ?? [], aggregates[name] ?? [], sets[name] ?? [])
+    return found
   }
+
+  /// Whether any function, aggregate or set function has the name.
+  package func hasFunction(_ name: String) -> Bool { !functions(named: name).isEmpty }
 }
 
 /// What a call resolved to.

@@ -99,9 +99,10 @@ package final class Resolver {
           Candidate(types: Array(types.prefix(actual.count)), function: function, entry: nil, isExpanded: false))
       }
     }
-    for f in registry.scalars[name] ?? [] { consider(f.arguments, f.variadic, f.defaults.count, .scalar(f)) }
-    for f in registry.aggregates[name] ?? [] { consider(f.arguments, f.variadic, 0, .aggregate(f)) }
-    for f in registry.sets[name] ?? [] { consider(f.arguments, f.variadic, 0, .set(f)) }
+    let overloads = registry.functions(named: name)
+    for f in overloads.scalars { consider(f.arguments, f.variadic, f.defaults.count, .scalar(f)) }
+    for f in overloads.aggregates { consider(f.arguments, f.variadic, 0, .aggregate(f)) }
+    for f in overloads.sets { consider(f.arguments, f.variadic, 0, .set(f)) }
 
     // One literal in a call named like a type is read as that type, whatever other functions have the name.
     if actual == [.unknown], let target = castTarget(name) { return try cast(arguments[0], to: target, at: position) }

@@ -253,6 +253,12 @@ package final class DefinedTypes: Sendable {
     self.byName = byName
   }
 
+  /// The same types, in a catalog with other relations.
+  package init(_ same: DefinedTypes, composites: CompositeTypes) {
+    (sources, byID, byName) = (same.sources, same.byID, same.byName)
+    self.composites = composites
+  }
+
   private static func entries(
     _ id: TypeID, _ schema: String, _ name: String, _ definition: Definition
   ) -> [Entry] {

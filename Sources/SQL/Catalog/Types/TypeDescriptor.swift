@@ -131,7 +131,7 @@ extension CatalogSnapshot {
     if case .type(let type) = records[id] { type } else { nil }
   }
   package func type(_ name: String, in schema: ObjectID) -> TypeDescriptor? {
-    types.first { $0.name == name && $0.schema == schema }
+    types.first { $0.schema == schema && $0.name == name }
   }
   /// The types of the rows of tables and views.
   var rowTypes: [TypeDescriptor] {
@@ -164,22 +164,14 @@ extension CatalogSnapshot {
     self.type(ObjectID(type.domain == 0 ? type.id.defined?.rawValue ?? 0 : type.domain & ~1))
   }
 
-  /// What values and written types are read with.
-  ///
-  /// - Parameters:
-  ///   - old: what an older catalog had: entries of types that are the same are taken over.
-  ///   - number: the relation or composite type of a name, in the schema of a name.
-  static func defined(
-    _ types: [TypeDescriptor], _ records: [ObjectID: CatalogRecord], like old: DefinedTypes?,
-    _ number: @escaping @Sendable (String, String) -> ObjectID?
-  ) -> DefinedTypes {
-    @Sendable func name(_ schema: ObjectID) -> String {
-      if case .schema(let found)? = records[schema] { found.name } else { "?" }
-    }
-    let composites = CompositeTypes(
+  /// - Parameter number: the relation or composite type of a name, in the schema of a name.
+  static func composites(
+    _ records: CatalogRecords, _ number: @escaping @Sendable (String, String) -> ObjectID?
+  ) -> CompositeTypes {
+    CompositeTypes(
       find: { id in
         guard let type = TypeDescriptor(rows: id, records), let attributes = type.attributes else { return nil }
-        return (name(type.schema), type.name, attributes)
+        return (name(type.schema, records), type.name, attributes)
       },
       number: { text, schema in
         guard let id = number(text, schema) else { return nil }
@@ -189,7 +181,19 @@ extension CatalogSnapshot {
         default: return nil
         }
       })
-    return DefinedTypes(
+  }
+
+  private static func name(_ schema: ObjectID, _ records: CatalogRecords) -> String {
+    if case .schema(let found)? = records[schema] { found.name } else { "?" }
+  }
+
+  /// What values and written types are read with.
+  ///
+  /// - Parameter old: what an older catalog had: entries of types that are the same are taken over.
+  static func defined(
+    _ types: [TypeDescriptor], _ records: CatalogRecords, _ composites: CompositeTypes, like old: DefinedTypes?
+  ) -> DefinedTypes {
+    DefinedTypes(
       types.compactMap { type in
         let definition: DefinedTypes.Definition
         switch type.definition {
@@ -199,14 +203,14 @@ extension CatalogSnapshot {
         case .known: definition = .known
         case .composite: return nil
         }
-        return (TypeID(type.id.rawValue), name(type.schema), type.name, definition)
+        return (TypeID(type.id.rawValue), name(type.schema, records), type.name, definition)
       }, composites: composites, like: old)
   }
 }
 
 extension TypeDescriptor {
   /// The composite type of this number, which may be that of a relation's rows.
-  init?(rows type: TypeID, _ records: [ObjectID: CatalogRecord]) {
+  init?(rows type: TypeID, _ records: CatalogRecords) {
     guard type.isComposite else { return nil }
     switch records[ObjectID(type.rawValue)] ?? records[ObjectID(type.relation)] {
     case .type(let found) where found.id.rawValue == type.rawValue: self = found

@@ -454,7 +454,7 @@ extension DefinitionRunner {
             ?? false
         } ?? false
     }
-    let sequences = catalog.sequences.filter { $0.ownerTable == table.id && $0.ownerColumn == column.number }
+    let sequences = catalog.sequences(of: table.id).filter { $0.ownerColumn == column.number }
     let place = column.place
     record.columns[place].isDropped = true
     record.columns[place].notNull = false
@@ -508,7 +508,7 @@ extension DefinitionRunner {
   /// The views whose queries name the column, themselves or through other views.
   func views(reading column: ColumnDescriptor, of table: TableDescriptor) throws(SQLError) -> [ViewDescriptor] {
     var found: [ViewDescriptor] = []
-    for view in try catalog().queries where view.dependencies.contains(table.id) {
+    for view in try catalog().queries(using: table.id) {
       let binder = try session.makeBinder()
       binder.readStored(view.searchPath)
       binder.columnsUsed = [:]
@@ -521,7 +521,7 @@ extension DefinitionRunner {
   /// The views that group by the table's primary key and use its other columns.
   private func views(groupingByKeyOf table: TableDescriptor) throws(SQLError) -> [ViewDescriptor] {
     var found: [ViewDescriptor] = []
-    for view in try catalog().queries where view.dependencies.contains(table.id) {
+    for view in try catalog().queries(using: table.id) {
       let binder = try session.makeBinder()
       binder.readStored(view.searchPath)
       _ = try binder.bind(view.query, parent: nil)

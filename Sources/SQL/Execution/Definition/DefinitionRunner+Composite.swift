@@ -135,6 +135,21 @@ extension DefinitionRunner {
     return false
   }
 
+  /// The tables that may have values of a composite type, within those of others too.
+  private func tables(holding composite: SQLType) throws(SQLError) -> [TableDescriptor] {
+    let catalog = try catalog()
+    var open = [ObjectID(composite.id.rawValue)]
+    var seen = Set(open)
+    var found: [ObjectID: TableDescriptor] = [:]
+    while let next = open.popLast() {
+      let near = catalog.naming(next)
+      for table in near.tables { found[table.id] = table }
+      let rows = (near.tables.map(\.id) + near.views.map(\.id)).map { ObjectID(catalog.rowType(of: $0).id.rawValue) }
+      open += (rows + near.types.map(\.id)).filter { seen.insert($0).inserted }
+    }
+    return found.values.sorted { $0.id < $1.id }
+  }
+
   /// - Throws: invalid_table_definition (42P16) for a type that would have itself in it.
   func refuse(_ type: SQLType, within composite: SQLType) throws(SQLError) {
     guard try holds(type, composite) else { return }
@@ -145,7 +160,7 @@ extension DefinitionRunner {
   /// - Throws: feature_not_supported (0A000) if values of the type are stored.
   func refuseStored(_ composite: SQLType, as word: String, _ name: String) throws(SQLError) {
     var found: String?
-    for table in try catalog().allTables {
+    for table in try tables(holding: composite) {
       // Arrays come first, as in PostgreSQL.
       for column in table.live.sorted(by: { $0.type.isArray && !$1.type.isArray }) where found == nil {
         if try holds(column.type, composite) { found = "\(table.name).\(column.name)" }
@@ -166,7 +181,7 @@ extension DefinitionRunner {
     let catalog = try catalog()
     guard let attributes = catalog.attributes(of: type.id), sources != Array(attributes.indices) else { return }
     let reshaping = RowReshaping(type: type.id, fields: zip(attributes, sources).map { (type: $0.type, source: $1) })
-    for table in catalog.allTables {
+    for table in try tables(holding: type) {
       var places: [(place: Int, type: TypeID)] = []
       for column in table.live where try holds(column.type, type) { places.append((column.place, column.type.id)) }
       if places.isEmpty { continue }

@@ -63,7 +63,7 @@ extension DefinitionRunner {
     while position < doomed.count {
       let relation = doomed[position]
       position += 1
-      for view in catalog.queries where view.dependencies.contains(relation.id) && !isDoomed.contains(view.id) {
+      for view in catalog.queries(using: relation.id) where !isDoomed.contains(view.id) {
         guard let reader = catalog.relation(view.id) else { continue }
         dependents.append(
           Dependent(
@@ -106,8 +106,7 @@ extension DefinitionRunner {
               on: "table \(table.name)"))
           lostKeys.append((reference.table, reference.key))
         }
-        for sequence in catalog.sequences where sequence.ownerTable == table.id && isDoomed.insert(sequence.id).inserted
-        {
+        for sequence in catalog.sequences(of: table.id) where isDoomed.insert(sequence.id).inserted {
           doomed.append(.sequence(sequence))
         }
       case .index(let index):
@@ -116,7 +115,8 @@ extension DefinitionRunner {
             .dependentObjects, "cannot drop index \(index.name) because index \(parent.name) requires it",
             hint: "You can drop index \(parent.name) instead.")
         }
-        for part in catalog.indexes where part.parent == index.id && isDoomed.insert(part.id).inserted {
+        for part in catalog.naming(index.id).indexes where part.parent == index.id && isDoomed.insert(part.id).inserted
+        {
           doomed.append(.index(part))
         }
         if index.constraint != nil {
@@ -126,7 +126,7 @@ extension DefinitionRunner {
             "cannot drop index \(index.name) because constraint \(index.name) on table \(owner) requires it",
             hint: "You can drop constraint \(index.name) on table \(owner) instead.")
         }
-        for table in catalog.allTables {
+        for table in catalog.naming(index.id).tables {
           for key in table.foreignKeys where key.referencedIndex == index.id {
             dependents.append(
               Dependent(
@@ -135,7 +135,7 @@ extension DefinitionRunner {
           }
         }
       case .sequence(let sequence):
-        for table in catalog.allTables where !isDoomed.contains(table.id) {
+        for table in catalog.naming(sequence.id).tables where !isDoomed.contains(table.id) {
           for column in table.live where column.uses(sequence.id) {
             if column.identity != nil {
               throw SQLError(
@@ -177,7 +177,7 @@ extension DefinitionRunner {
     switch relation {
     case .table(let given):
       guard let table = catalog.tables[given.id] else { return }
-      let owned = catalog.sequences.filter { $0.ownerTable == table.id }
+      let owned = catalog.sequences(of: table.id)
       let parents = Set(table.foreignKeys.map(\.referencedTable)).subtracting([table.id]).compactMap {
         catalog.tables[$0]
       }
@@ -204,7 +204,7 @@ extension DefinitionRunner {
       }
     case .sequence(let sequence):
       guard catalog.records[sequence.id] != nil else { return }
-      let users = catalog.allTables.filter { $0.live.contains { $0.uses(sequence.id) } }
+      let users = catalog.naming(sequence.id).tables.filter { $0.live.contains { $0.uses(sequence.id) } }
       try apply { changes in
         for table in users {
           var record = table.record
@@ -253,11 +253,12 @@ extension DefinitionRunner {
       throw SQLError(
         .dependentObjects, "cannot drop schema \(schema.name) because it is required by the database system")
     }
+    let near = catalog.naming(schema.id)
     let inside =
-      catalog.allTables.filter { $0.schema == schema.id }.map { Relation.table($0) }
-      + catalog.views.filter { $0.schema == schema.id }.map { Relation.view($0) }
-      + catalog.sequences.filter { $0.schema == schema.id && $0.ownerTable == nil }.map { Relation.sequence($0) }
-    let functions = (catalog.allRoutines + catalog.signs).filter { $0.schema == schema.id }
+      near.tables.filter { $0.schema == schema.id }.map { Relation.table($0) }
+      + near.views.filter { $0.schema == schema.id }.map { Relation.view($0) }
+      + near.sequences.filter { $0.schema == schema.id && $0.ownerTable == nil }.map { Relation.sequence($0) }
+    let functions = near.routines.filter { $0.schema == schema.id }
     if !functions.isEmpty {
       guard cascade else {
         throw SQLError(
@@ -266,7 +267,7 @@ extension DefinitionRunner {
             .joined(separator: "\n"), hint: "Use DROP ... CASCADE to drop the dependent objects too.")
       }
     }
-    let types = catalog.types.filter { $0.schema == schema.id }
+    let types = near.types.filter { $0.schema == schema.id }
     if !types.isEmpty, !cascade {
       throw SQLError(
         .dependentObjects, "cannot drop schema \(schema.name) because other objects depend on it",
@@ -351,8 +352,7 @@ extension DefinitionRunner {
       runners.append(runner)
     }
     for table in tables { try lockForRemoval(table, for: "TRUNCATE") }
-    // All at once: each change makes the catalog anew.
-    let owned = truncate.restartIdentity ? catalog.sequences.filter { $0.ownerTable != nil } : []
+    let owned = truncate.restartIdentity ? tables.flatMap { catalog.sequences(of: $0.id) } : []
     try apply { changes throws(SQLError) in
       for table in tables { try renewStorage(of: table, restarting: owned, &changes) }
     }

@@ -71,8 +71,9 @@ extension DefinitionRunner {
     let catalog = try catalog()
     let name = shown(type)
     var uses: [TypeUse] = []
-    for table in catalog.allTables where table.materialized == nil { uses += try self.uses(of: type, in: table) }
-    for view in catalog.queries
+    let near = catalog.naming(type)
+    for table in near.tables where table.materialized == nil { uses += try self.uses(of: type, in: table) }
+    for view in near.queries
     where view.dependencies.contains(type.id) || view.columns.contains(where: { type.isType(of: $0.type) }) {
       let kind = catalog.relation(view.id)?.kindName.1 ?? "view"
       uses.append(
@@ -80,7 +81,7 @@ extension DefinitionRunner {
           name: "\(kind) \(view.name)", owner: view.id, type: name, order: (view.id, 0), removal: .relation(view.id)))
     }
     // An extension's functions go with it.
-    for routine in (catalog.allRoutines + catalog.signs).filter({ $0.language != RoutineDescriptor.nativeLanguage })
+    for routine in near.routines.filter({ $0.language != RoutineDescriptor.nativeLanguage })
     where type.isType(of: routine.result) || routine.parameters.contains(where: { type.isType(of: $0.type) })
       || AggregateBody(routine).map({ type.isType(of: $0.state) }) == true
     {
@@ -90,13 +91,13 @@ extension DefinitionRunner {
           name: routine.isSign ? routine.title : "function \(routine.signature)", owner: routine.id, type: name,
           order: (routine.id, 0), removal: .routine(routine.id)))
     }
-    for other in catalog.types where other.domain.map({ type.isType(of: $0.base) }) == true {
+    for other in near.types where other.domain.map({ type.isType(of: $0.base) }) == true {
       uses.append(
         TypeUse(
           name: "type \(shown(other))", owner: other.id, type: name, order: (other.age, 0), removal: .type(other.id)))
       uses += try self.uses(of: other)
     }
-    for other in catalog.types {
+    for other in near.types {
       for (place, attribute) in (other.attributes ?? []).enumerated() where type.isType(of: attribute.type) {
         uses.append(
           TypeUse(

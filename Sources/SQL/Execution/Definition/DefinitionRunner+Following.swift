@@ -105,7 +105,7 @@ extension DefinitionRunner {
     var records: [CatalogRecord] = []
     // The function that makes ranges of a type has its name, and is no dependency.
     let maker = catalog.maker(of: object)
-    for view in catalog.queries
+    for view in (maker == nil ? catalog.naming(object) : catalog.everything).queries
     where view.dependencies.contains(object) || maker.map({ view.text.contains($0) }) ?? false {
       // By places in the very text that is kept.
       let query = try ViewDescriptor.parse(view.text)

@@ -67,16 +67,16 @@ extension DefinitionRunner {
           throw SQLError(.invalidSchema, "schema \"\(name.text)\" does not exist", position: place(name.position))
         }
         if kind == .function {
-          found += catalog.allRoutines.filter { $0.schema == schema.id }.map {
+          found += catalog.naming(schema.id).routines.filter { $0.schema == schema.id && !$0.isSign }.map {
             Target(kind: .function, key: .object($0.id), owner: $0.owner, name: $0.name)
           }
           continue
         }
         if kind == .sequence {
-          found += catalog.sequences.filter { $0.schema == schema.id }.map { target(.sequence($0)) }
+          found += catalog.naming(schema.id).sequences.filter { $0.schema == schema.id }.map { target(.sequence($0)) }
         } else {
-          found += catalog.allTables.filter { $0.schema == schema.id }.map { target(.table($0)) }
-          found += catalog.views.filter { $0.schema == schema.id }.map { target(.view($0)) }
+          found += catalog.naming(schema.id).tables.filter { $0.schema == schema.id }.map { target(.table($0)) }
+          found += catalog.naming(schema.id).views.filter { $0.schema == schema.id }.map { target(.view($0)) }
         }
       }
     case .named(.schema, let names):

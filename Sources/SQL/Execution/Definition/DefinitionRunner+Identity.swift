@@ -42,7 +42,7 @@ extension DefinitionRunner {
   ) throws(SQLError) -> (ColumnDescriptor, SequenceDescriptor)? {
     let column = try column(name, table)
     guard column.identity != nil, let id = column.sequence,
-      let sequence = try catalog().sequences.first(where: { $0.id == id })
+      let sequence = try catalog().sequence(id)
     else { return nil }
     return (column, sequence)
   }

@@ -344,7 +344,9 @@ extension DefinitionRunner {
     _ trigger: TriggerDescriptor, _ catalog: CatalogSnapshot, _ changes: inout CatalogChanges
   ) {
     changes.remove(.trigger(trigger))
-    for other in catalog.allTriggers where other.parent == trigger.id { removeClones(other, catalog, &changes) }
+    for other in catalog.naming(trigger.id).triggers where other.parent == trigger.id {
+      removeClones(other, catalog, &changes)
+    }
   }
 
   // MARK: INHERIT

@@ -39,7 +39,7 @@ extension DefinitionRunner {
       if features.contains(.identity), let kind = column.identity {
         let identity = Syntax.Identity(always: kind == .always)
         try addSequence(&copy, record, identity, isIdentity: true, &sequences)
-        let original = try catalog().sequences.first { $0.id == column.sequence }
+        let original = try column.sequence.flatMap(catalog().sequence)
         if let original, let last = sequences.indices.last { sequences[last].take(over: original) }
       }
       record.columns[copy.place] = copy

@@ -112,13 +112,12 @@ extension DefinitionRunner {
 
   /// Whether a query that reads `relations` reads the view `id`, itself or through others.
   private func reaches(_ id: ObjectID, from relations: Set<ObjectID>) throws(SQLError) -> Bool {
-    let reads = Dictionary(
-      try catalog().queries.map { ($0.id, $0.dependencies) }, uniquingKeysWith: { first, _ in first })
+    let catalog = try catalog()
     var seen = relations
     var open = Array(relations)
     while let next = open.popLast() {
       if next == id { return true }
-      for below in reads[next] ?? [] where seen.insert(below).inserted { open.append(below) }
+      for below in catalog.query(of: next)?.dependencies ?? [] where seen.insert(below).inserted { open.append(below) }
     }
     return false
   }

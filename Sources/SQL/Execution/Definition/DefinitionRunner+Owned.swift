@@ -121,7 +121,7 @@ extension DefinitionRunner {
   private func revokeAll(from role: ObjectID) throws(SQLError) {
     let catalog = try catalog()
     try apply { changes in
-      for (key, list) in catalog.access where catalog.role(key.object) == nil || key.kind != 0 {
+      for (key, list) in catalog.access.all where catalog.role(key.object) == nil || key.kind != 0 {
         if key.kind != 0, key.object == role {
           changes.access(key, nil)
           continue

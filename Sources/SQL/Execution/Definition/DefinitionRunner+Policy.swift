@@ -159,7 +159,7 @@ extension DefinitionRunner {
   func policies(using object: ObjectID) throws(SQLError) -> [(table: TableDescriptor, policy: RowSecurity.Policy)] {
     let catalog = try catalog()
     var found: [(table: TableDescriptor, policy: RowSecurity.Policy)] = []
-    for security in catalog.rowSecurity.values {
+    for security in catalog.naming(object).rowSecurity {
       guard let table = catalog.tables[security.table] else { continue }
       for policy in security.policies where policy.dependencies.contains(object) { found.append((table, policy)) }
     }

@@ -162,7 +162,9 @@ extension DefinitionRunner {
     let changed = indexes
     let renamed = triggers
     let security = try catalog().rowSecurity[table.id]?.mapped { $0.renaming(name.text, new) }
-    let publications = try catalog().publications.compactMap { $0.renaming(name.text, of: table.id, to: new) }
+    let publications = try catalog().naming(table.id).publications.compactMap {
+      $0.renaming(name.text, of: table.id, to: new)
+    }
     try changingRows(of: table) { () throws(SQLError) in
       try self.apply { changes in
         if let security { changes.put(.rowSecurity(security)) }
@@ -256,7 +258,7 @@ extension DefinitionRunner {
       var record = table.record
       record.schema = schema.id
       let final = record
-      let owned = try catalog().sequences.filter { $0.ownerTable == table.id }
+      let owned = try catalog().sequences(of: table.id)
       try apply { changes in
         changes.put(.table(final))
         for var index in table.indexes {

@@ -4,13 +4,12 @@ internal import Values
 // What the catalog keeps as text follows what it names.
 
 extension DefinitionRunner {
-  /// Puts what `renamed` makes of them in the place of all stored expressions, but for those of one type.
+  /// Puts what `renamed` makes of them in the place of the objects' stored expressions, but for those of one type.
   func rewriteExpressions(
-    besides type: ObjectID? = nil, _ renamed: (StoredExpression) -> StoredExpression
+    of objects: CatalogSelection, besides type: ObjectID? = nil, _ renamed: (StoredExpression) -> StoredExpression
   ) throws(SQLError) {
-    let catalog = try catalog()
     var records: [CatalogRecord] = []
-    for table in catalog.allTables {
+    for table in objects.tables {
       let old = table.record
       var record = old
       for place in record.columns.indices {
@@ -26,23 +25,23 @@ extension DefinitionRunner {
         if copy != index { records.append(.index(copy)) }
       }
     }
-    for trigger in catalog.allTriggers {
+    for trigger in objects.triggers {
       var copy = trigger
       copy.condition = copy.condition.map(renamed)
       if copy != trigger { records.append(.trigger(copy)) }
     }
-    for security in catalog.rowSecurity.values {
+    for security in objects.rowSecurity {
       let copy = security.mapped(renamed)
       if copy != security { records.append(.rowSecurity(copy)) }
     }
-    for routine in catalog.allRoutines {
+    for routine in objects.routines {
       var copy = routine
       for place in copy.parameters.indices {
         copy.parameters[place].defaultValue = copy.parameters[place].defaultValue.map(renamed)
       }
       if copy != routine { records.append(.routine(copy)) }
     }
-    for other in catalog.types where other.id != type {
+    for other in objects.types where other.id != type {
       guard var domain = other.domain else { continue }
       domain.defaultValue = domain.defaultValue.map(renamed)
       for place in domain.checks.indices { domain.checks[place].expression = renamed(domain.checks[place].expression) }
@@ -58,7 +57,7 @@ extension DefinitionRunner {
   func rewriteSchema(_ old: String, to new: String) throws(SQLError) {
     let change = QueryChange(renaming: old, to: new)
     let word = SQLWriter.quoted(old)
-    try rewriteExpressions { expression in
+    try rewriteExpressions(of: catalog().everything) { expression in
       expression.text.contains(word) ? StoredExpression(expression.tree.changed(by: change)) : expression
     }
     let catalog = try catalog()

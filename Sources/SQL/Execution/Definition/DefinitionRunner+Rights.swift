@@ -206,7 +206,7 @@ extension DefinitionRunner {
         var record = table.record
         record.owner = owner
         changes.put(.table(record))
-        for var sequence in catalog.sequences where sequence.ownerTable == table.id {
+        for var sequence in catalog.sequences(of: table.id) {
           let was = sequence.owner
           sequence.owner = owner
           changes.put(.sequence(sequence))
@@ -274,7 +274,7 @@ extension DefinitionRunner {
         found.append("target of policy \(policy.name) on table \(shown(.table(table)))")
       }
     }
-    for (key, list) in catalog.access {
+    for (key, list) in catalog.access.all {
       if key.kind != 0 {
         if key.object == role.id || list.entries.contains(where: { $0.grantee == role.id }) {
           found.append("privileges for default privileges")
@@ -286,7 +286,7 @@ extension DefinitionRunner {
         } else if let schema = catalog.schema(key.object) {
           if schema.owner == role.id { continue }
           found.append("privileges for schema \(schema.name)")
-        } else if let routine = catalog.allRoutines.first(where: { $0.id == key.object }) {
+        } else if let routine = catalog.callable(key.object)?.descriptor {
           if routine.owner != role.id { found.append("privileges for function \(routine.signature)") }
         } else if let relation = catalog.relation(key.object), relation.owner(in: catalog) != role.id {
           found.append("privileges for \(relation.kindName.1) \(shown(relation))")

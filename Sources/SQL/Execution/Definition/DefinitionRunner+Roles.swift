@@ -166,7 +166,7 @@ extension DefinitionRunner {
           detail: dependents.joined(separator: "\n"))
       }
       let members = try catalog().roles.filter { $0.memberOf.contains(role.id) }
-      let lists = try catalog().access.filter { _, list in list.entries.contains { $0.grantee == role.id } }
+      let lists = try catalog().access.all.filter { _, list in list.entries.contains { $0.grantee == role.id } }
       try apply { changes in
         for var member in members {
           member.memberOf.removeAll { $0 == role.id }

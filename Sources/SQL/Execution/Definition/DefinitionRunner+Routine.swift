@@ -14,8 +14,8 @@ extension DefinitionRunner {
     } else {
       routine = try describe(create, schema)
     }
-    let same = try catalog().allRoutines.first {
-      $0.name == routine.name && $0.schema == schema.id && $0.inputs.map(\.type.id) == routine.inputs.map(\.type.id)
+    let same = try catalog().routines(named: routine.name).first {
+      $0.schema == schema.id && $0.inputs.map(\.type.id) == routine.inputs.map(\.type.id)
     }
     if let same {
       guard create.orReplace else {
@@ -285,8 +285,8 @@ extension DefinitionRunner {
     }
     for name in schemas {
       guard let schema = catalog.schema(named: name) else { continue }
-      let found = catalog.allRoutines.filter {
-        $0.schema == schema.id && $0.name == reference.name.name
+      let found = catalog.routines(named: reference.name.name).filter {
+        $0.schema == schema.id
           && (types == nil || $0.inputs.map(\.type.id) == types)
       }
       if found.isEmpty { continue }
@@ -352,8 +352,8 @@ extension DefinitionRunner {
     let catalog = try catalog()
     func mustBeFree(_ name: String, _ schema: ObjectID) throws(SQLError) {
       guard
-        catalog.allRoutines.contains(where: {
-          $0.name == name && $0.schema == schema && $0.inputs.map(\.type.id) == routine.inputs.map(\.type.id)
+        catalog.routines(named: name).contains(where: {
+          $0.schema == schema && $0.inputs.map(\.type.id) == routine.inputs.map(\.type.id)
         })
       else { return }
       throw SQLError(
@@ -425,9 +425,9 @@ extension DefinitionRunner {
     let catalog = try catalog()
     // It may have gone with its function.
     guard catalog.routine(routine.id) != nil else { return }
-    let triggers = catalog.allTriggers.filter { $0.function == routine.id }
+    let triggers = catalog.naming(routine.id).triggers.filter { $0.function == routine.id }
     let name = routine.title
-    let callers = (catalog.allRoutines + catalog.signs).filter { other in
+    let callers = catalog.naming(routine.id).routines.filter { other in
       AggregateBody(other)?.uses(routine.id) == true || SignBody(other)?.function == .routine(routine.id)
     }
     let uses = try users(of: routine)
@@ -443,7 +443,7 @@ extension DefinitionRunner {
     let quiet = DefinitionRunner(session, SilentSink(), text)
     for use in uses.reversed() { try quiet.remove(use.removal) }
     let now = try self.catalog()
-    let rest = now.allTriggers.filter { $0.function == routine.id }
+    let rest = now.naming(routine.id).triggers.filter { $0.function == routine.id }
     let tables = Set(rest.map(\.table)).compactMap { now.tables[$0] }
     try apply { changes in
       for trigger in rest { changes.remove(.trigger(trigger)) }
@@ -464,7 +464,9 @@ extension DefinitionRunner {
     var called = routine.id
     if case .routine(let function)? = SignBody(routine)?.function { called = function }
     var found: [StoredText] = []
-    for stored in try storedTexts() where names.contains(where: stored.text.contains) && stored.object != routine.id {
+    let near = routine.isSign || !symbols.isEmpty ? catalog.everything : catalog.naming(routine.id, or: [routine.name])
+    for stored in try storedTexts(of: near)
+    where names.contains(where: stored.text.contains) && stored.object != routine.id {
       // Which of the functions of the name is called, only binding tells.
       let binder = try session.makeBinder(checksRights: false)
       do throws(SQLError) { try stored.bind(binder) } catch {}

@@ -32,7 +32,8 @@ extension DefinitionRunner {
     let binder = try definingBinder()
     let registry = binder.resolver.registry
     let called = try binder.functionName(name)
-    guard let function = registry.scalars[called]?.first(where: { $0.arguments == types.map(\.id) }) else {
+    guard let function = registry.functions(named: called).scalars.first(where: { $0.arguments == types.map(\.id) })
+    else {
       let shown = types.map(\.description).joined(separator: ", ")
       throw SQLError(
         .undefinedFunction, "function \(name.parts.joined(separator: "."))(\(shown)) does not exist",

@@ -256,7 +256,7 @@ extension DefinitionRunner {
   /// Writes a changed trigger; statements that use its table are planned again.
   func put(_ trigger: TriggerDescriptor, isRemoved: Bool = false) throws(SQLError) {
     guard let owner = try catalog().records[trigger.table] else { return }
-    for var clone in try catalog().allTriggers where clone.parent == trigger.id {
+    for var clone in try catalog().naming(trigger.id).triggers where clone.parent == trigger.id {
       clone.name = trigger.name
       clone.state = trigger.state
       try put(clone, isRemoved: isRemoved)
@@ -289,7 +289,7 @@ extension DefinitionRunner {
       }
     }
     let trigger = try trigger(drop.name, on: drop.table)
-    if let parent = trigger.parent, let above = try catalog().allTriggers.first(where: { $0.id == parent }) {
+    if let parent = trigger.parent, let above = try catalog().trigger(parent) {
       let catalog = try catalog()
       let (own, other) = (catalog.tables[trigger.table]?.name ?? "?", catalog.tables[above.table]?.name ?? "?")
       throw SQLError(
@@ -305,7 +305,7 @@ extension DefinitionRunner {
     var trigger = try trigger(rename.name, on: rename.table)
     if let parent = trigger.parent {
       let catalog = try catalog()
-      let above = catalog.allTriggers.first { $0.id == parent }.flatMap { catalog.tables[$0.table]?.name } ?? "?"
+      let above = catalog.trigger(parent).flatMap { catalog.tables[$0.table]?.name } ?? "?"
       throw SQLError(
         .internalError, "cannot rename trigger \"\(trigger.name)\" on table \"\(rename.table.name)\"",
         hint: "Rename the trigger on the partitioned table \"\(above)\" instead.")

@@ -203,7 +203,7 @@ extension DefinitionRunner {
   ) throws(SQLError) {
     try rewriteViews(naming: type.id, called: type.name, change)
     let maker = try catalog().maker(of: type.id)
-    try rewriteExpressions(besides: type.id) { expression in
+    try rewriteExpressions(of: catalog().naming(type), besides: type.id) { expression in
       guard expression.names(type) else { return expression }
       return StoredExpression(
         expression.tree.mapped { node in

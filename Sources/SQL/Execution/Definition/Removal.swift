@@ -38,7 +38,7 @@ extension DefinitionRunner {
     case .routine(let id):
       if let routine = catalog.routine(id) { try drop(routine, cascade: true) }
     case .trigger(let trigger):
-      if catalog.allTriggers.contains(where: { $0.id == trigger.id }) { try put(trigger, isRemoved: true) }
+      if catalog.trigger(trigger.id) != nil { try put(trigger, isRemoved: true) }
     case .policy(let policy, let id): try remove(policy, of: id)
     case .type(let id):
       if let type = catalog.type(id) { try drop([type], cascade: true) }

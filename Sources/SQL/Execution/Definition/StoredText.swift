@@ -14,12 +14,13 @@ struct StoredText {
 }
 
 extension DefinitionRunner {
-  /// All of them, but for the bodies of functions.
-  func storedTexts() throws(SQLError) -> [StoredText] {
+  /// Those of some objects or of all, but for the bodies of functions.
+  func storedTexts(of some: CatalogSelection? = nil) throws(SQLError) -> [StoredText] {
     let catalog = try catalog()
+    let objects = some ?? catalog.everything
     var texts: [StoredText] = []
-    for table in catalog.allTables { texts += self.texts(of: table) }
-    for view in catalog.queries {
+    for table in objects.tables { texts += self.texts(of: table) }
+    for view in objects.queries {
       let name = "\(catalog.relation(view.id)?.kindName.1 ?? "view") \(view.name)"
       texts.append(
         StoredText(name: name, text: view.text, object: view.id, removal: .relation(view.id)) {
@@ -28,8 +29,8 @@ extension DefinitionRunner {
           _ = try binder.bind(view.query, parent: nil)
         })
     }
-    for type in catalog.types { texts += self.texts(of: type) }
-    for trigger in catalog.allTriggers {
+    for type in objects.types { texts += self.texts(of: type) }
+    for trigger in objects.triggers {
       guard let condition = trigger.condition, let owner = catalog.owner(of: trigger) else { continue }
       let name = "trigger \(trigger.name) on table \(owner.name)"
       texts.append(
@@ -38,11 +39,11 @@ extension DefinitionRunner {
           _ = try binder.triggerCondition(condition.tree, owner)
         })
     }
-    for security in catalog.rowSecurity.values {
+    for security in objects.rowSecurity {
       guard let table = catalog.tables[security.table] else { continue }
       for policy in security.policies { texts += self.texts(of: policy, table) }
     }
-    for routine in catalog.allRoutines {
+    for routine in objects.routines where !routine.isSign {
       for parameter in routine.inputs {
         guard let value = parameter.defaultValue else { continue }
         texts.append(Self.value(value, "function \(routine.signature)", routine.id, .routine(routine.id)))

@@ -1,0 +1,103 @@
+internal import Platform
+internal import Syntax
+internal import Values
+
+// Functions in SQL that are nothing but a query: in FROM they are read as a subquery is, so that conditions, joins and limits of
+// the caller reach their tables.
+//
+// The conditions are PostgreSQL's: a set of rows, not volatile, not strict, without rights or settings of its own; arguments that
+// may be computed any number of times. Whatever cannot be bound so is called, and the call says what is wrong.
+
+/// Whom a function's statement is bound for, in whatever view or policy its call stands.
+struct Caller {
+  let searchPath: [String]
+  let rights: Rights
+}
+
+extension Binder {
+  /// The statement is to be run by the one whose path and rights the binder has, and nothing of it is kept in the catalog.
+  func allowInlinedQueries() { caller = rights.map { Caller(searchPath: searchPath, rights: $0) } }
+
+  /// The rows of the function, and the slots of its columns; nil where it is to be called.
+  func inlining(
+    _ function: SetFunction, _ given: [TypedExpression]
+  ) -> (plan: LogicalPlan, slots: [FrameSlot])? {
+    guard let caller, function.routine != 0, let routine = catalog.routine(ObjectID(function.routine)),
+      routine.isInlinableQuery, !inlinedRoutines.contains(routine.id), routine.mayBeCalled(with: caller.rights),
+      let parsed = try? SQLParser.parse(routine.body), parsed.count == 1,
+      case .query(let query) = parsed[0].statement, parsed[0].statement.writingVerb == nil
+    else { return nil }
+    let before = (subqueries, commonTables, repeatedTables, scannedTables, uses, rowGuards, relationsUsed)
+    let calledVolatile = callsVolatileRoutines
+    callsVolatileRoutines = false
+    defer { callsVolatileRoutines = calledVolatile }
+    if let found = try? rows(of: routine, query, given, caller), !callsVolatileRoutines,
+      found.slots.map({ slotTypes[$0].id }) == function.columns.map(\.type)
+    {
+      return found
+    }
+    (subqueries, commonTables, repeatedTables, scannedTables, uses, rowGuards, relationsUsed) = before
+    return nil
+  }
+
+  private func rows(
+    of routine: RoutineDescriptor, _ query: Syntax.Query, _ given: [TypedExpression], _ caller: Caller
+  ) throws(SQLError) -> (plan: LogicalPlan, slots: [FrameSlot])? {
+    var arguments = given
+    for input in routine.inputs.dropFirst(given.count) {
+      guard let value = input.defaultValue else { return nil }
+      let bound = try storedExpression { () throws(SQLError) in try bind(value.tree, Scope(parent: nil), .defaultValue)
+      }
+      arguments.append(try resolver.assigned(bound, to: input.type.unmodified))
+    }
+    guard arguments.allSatisfy({ $0.volatility != .volatile }), let wanted = routine.columns(catalog) else {
+      return nil
+    }
+
+    let names = (searchPath, isStored, rights, variables, transitions, routinesUsed)
+    let place = (inlinedRoutines, inlinedArguments, allowsModifyingCommonTables)
+    defer {
+      (searchPath, isStored, rights, variables, transitions, routinesUsed) = names
+      (inlinedRoutines, inlinedArguments, allowsModifyingCommonTables) = place
+    }
+    (searchPath, isStored, rights, transitions) = (caller.searchPath, false, caller.rights, [:])
+    (inlinedArguments, allowsModifyingCommonTables) = (arguments, false)
+    inlinedRoutines.insert(routine.id)
+    variables = self.names(of: arguments, routine)
+    let first = slotCount
+    var bound = try bind(query, parent: variables?.scope)
+    try checkRights()
+    guard bound.columns.count == wanted.count, lastLockedSlot < first else { return nil }
+    for (place, column) in wanted.enumerated() {
+      let value = bound.columns[place].expression
+      // One column of records may be the whole row.
+      guard !value.type.id.isRecord || value.type.id == column.type.id else { return nil }
+      bound.columns[place].expression = try resolver.assigned(value, to: column.type)
+    }
+    let (plan, item) = try derived(bound, Syntax.Alias(name: routine.name), at: nil)
+    return (plan, item.columns.compactMap(\.expression.columnSlot))
+  }
+
+  /// What the function's query calls its arguments: a column of the same name comes first.
+  private func names(of arguments: [TypedExpression], _ routine: RoutineDescriptor) -> VariableNames {
+    let names = VariableNames(preference: .column)
+    for (input, value) in zip(routine.inputs, arguments) where !input.name.isEmpty {
+      names.scope.namespace.columns.append(ScopeColumn(name: input.name, expression: value))
+      guard value.type.id.isComposite, let fields = fields(of: value) else { continue }
+      var item = RangeItem(alias: input.name, columns: fields.map { ScopeColumn(name: $0.name, expression: $0.value) })
+      (item.rowType, item.whole) = (value.type, value)
+      names.scope.namespace.items.append(item)
+    }
+    names.scope.namespace.items.append(RangeItem(alias: routine.name, columns: names.scope.namespace.columns))
+    return names
+  }
+}
+
+extension RoutineDescriptor {
+  /// Whether a call in FROM may be replaced by the body, as far as the declaration tells.
+  fileprivate var isInlinableQuery: Bool {
+    language == "sql" && kind == .function && returnsSet && volatility != .volatile && !isStrict && !isSecurityDefiner
+      && settings.isEmpty && !isPolymorphic && result.id != .void && (result.id != .record || !outputs.isEmpty)
+      && inputs.allSatisfy { $0.mode != .variadic && $0.type.domain == 0 }
+  }
+}
