@@ -32,7 +32,7 @@ extension Binder {
     return add(BoundSubquery(kind: kind, query: bound, type: type, outer: []), [], at: position)
   }
 
-  /// `(a, b) = (SELECT x, y …)`: the columns of the one row, each a subplan over the same query.
+  /// `(a, b) = (SELECT x, y …)`: the columns of the one row.
   func rowSubquery(
     _ query: Syntax.Query, count: Int, _ scope: Scope, _ clause: Clause, at position: Int?
   ) throws(SQLError) -> [TypedExpression] {
@@ -46,10 +46,11 @@ extension Binder {
     for index in bound.columns.indices {
       bound.columns[index].expression = try resolver.settle(bound.columns[index].expression)
     }
-    return bound.columns.indices.map { index in
-      add(
-        BoundSubquery(kind: .column(index), query: bound, type: bound.columns[index].expression.type, outer: []), [],
-        at: position)
+    let row = add(BoundSubquery(kind: .column, query: bound, type: .record, outer: []), [], at: position)
+    guard case .subplan(let id, _) = row.node else { preconditionFailure("a subquery is a subplan") }
+    return bound.columns.enumerated().map { place, column in
+      TypedExpression(
+        .subplan(id, arguments: [.constant(.int(Int64(place)), .int4)]), column.expression.type, at: position)
     }
   }
 

@@ -256,8 +256,8 @@ package struct BoundSubquery: Sendable {
     case quantified(comparisons: [ScalarFunction], all: Bool, negated: Bool)
     /// ARRAY(SELECT …).
     case array
-    /// `(a, b) = (SELECT x, y)` and multi-column assignment: column `index` of the one row.
-    case column(Int)
+    /// `(a, b) = (SELECT x, y)` and multi-column assignment: a column of the one row, whose place is the argument.
+    case column
   }
   package var kind: Kind
   package var query: BoundQuery

@@ -29,6 +29,8 @@ package struct CatalogRecords: Sendable {
     case object(ObjectID)
     /// What an expression or a query calls a function, a type or a relation.
     case word(String)
+    /// The name of the record itself, or of a constraint in it.
+    case name(String)
   }
 
   private(set) var entries = SharedMap<ObjectID, Entry>()
@@ -45,6 +47,16 @@ package struct CatalogRecords: Sendable {
     if !words.isEmpty { ids = Array(Set(ids + words.flatMap { namers[.word($0)]?.keys ?? [] })) }
     return ids.sorted().compactMap { entries[$0] }
   }
+
+  /// The records of this name, in whatever schema, and those that have a constraint of it.
+  func called(_ name: String) -> [ObjectID] { namers[.name(name)]?.keys ?? [] }
+
+  /// The records of these numbers and all that name them, in the order of their numbers.
+  func around(_ ids: [ObjectID]) -> [Entry] {
+    Set(ids + ids.flatMap { namers[.object($0)]?.keys ?? [] }).sorted().compactMap { entries[$0] }
+  }
+  /// About how many those are.
+  func count(around ids: [ObjectID]) -> Int { ids.reduce(0) { $0 + 1 + (namers[.object($1)]?.count ?? 0) } }
 
   /// - Returns: what is different afterwards.
   mutating func take(_ changed: SharedMap<ObjectID, Entry?>) -> [Step] {
@@ -67,61 +79,20 @@ package struct CatalogRecords: Sendable {
   }
 
   private static func mentions(_ entry: Entry?) -> Set<Mention> {
-    guard let named = entry?.record.named else { return [] }
+    guard let record = entry?.record else { return [] }
+    let named = record.named
     var all = Set(named.objects.lazy.map(Mention.object))
     all.formUnion(named.names.lazy.map(Mention.word))
     for type in named.types {
       if type.domain != 0 { all.insert(.object(ObjectID(type.domain & ~1))) }
       if let defined = type.id.defined { all.insert(.object(ObjectID(defined.rawValue))) }
     }
-    return all
-  }
-}
-
-/// Some of a catalog's objects, by kind, each in the order of their numbers.
-struct CatalogSelection {
-  private let entries: [CatalogRecords.Entry]
-  private let catalog: CatalogSnapshot
-
-  init(_ entries: [CatalogRecords.Entry], of catalog: CatalogSnapshot) {
-    self.entries = entries
-    self.catalog = catalog
-  }
-
-  /// With those of the indexes.
-  var tables: [TableDescriptor] {
-    let ids = entries.compactMap { entry -> ObjectID? in
-      switch entry.record {
-      case .table(let table): table.id
-      case .index(let index): index.table
-      default: nil
-      }
+    var names = [record.name]
+    switch record {
+    case .table(let table): names += table.checks.map(\.name) + table.foreignKeys.map(\.name)
+    case .type(let type): names += (type.domain?.checks.map(\.name) ?? []) + (type.multirange.map { [$0] } ?? [])
+    default: break
     }
-    return Set(ids).sorted().compactMap { catalog.tables[$0] }
-  }
-  var views: [ViewDescriptor] { entries.compactMap { if case .view(let view) = $0.record { view } else { nil } } }
-  /// All that keeps a query: views, then materialized views.
-  var queries: [ViewDescriptor] { views + tables.compactMap(\.asView) }
-  var indexes: [IndexDescriptor] { entries.compactMap { if case .index(let index) = $0.record { index } else { nil } } }
-  var sequences: [SequenceDescriptor] {
-    entries.compactMap { if case .sequence(let sequence) = $0.record { sequence } else { nil } }
-  }
-  var triggers: [TriggerDescriptor] {
-    entries.compactMap { if case .trigger(let trigger) = $0.record { trigger } else { nil } }
-  }
-  var types: [TypeDescriptor] { entries.compactMap { if case .type(let type) = $0.record { type } else { nil } } }
-  /// Functions and procedures, then operators and casts.
-  var routines: [RoutineDescriptor] {
-    let all = entries.compactMap { if case .routine(let routine) = $0.record { routine } else { nil } }
-    return all.filter { !$0.isSign } + all.filter(\.isSign)
-  }
-  var rowSecurity: [RowSecurity] {
-    entries.compactMap { if case .rowSecurity(let security) = $0.record { security } else { nil } }
-  }
-  var publications: [PublicationDescriptor] {
-    entries.compactMap { if case .publication(let publication) = $0.record { publication } else { nil } }
-  }
-  var subscriptions: [SubscriptionDescriptor] {
-    entries.compactMap { if case .subscription(let subscription) = $0.record { subscription } else { nil } }
+    return all.union(names.lazy.map(Mention.name))
   }
 }

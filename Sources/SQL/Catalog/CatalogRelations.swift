@@ -54,7 +54,7 @@ struct CatalogRelations: Sendable {
     var (indexes, below, own): ([IndexDescriptor], [ObjectID], [TriggerDescriptor]) = ([], [], [])
     var references: [CatalogSnapshot.Reference] = []
     var (security, identity): (RowSecurity?, ReplicaIdentity?)
-    for entry in records.naming(id) + (records.entries[id].map { [$0] } ?? []) {
+    for entry in records.around([id]) {
       switch entry.record {
       case .table(let table):
         if table.parents.contains(id) { below.append(table.id) }

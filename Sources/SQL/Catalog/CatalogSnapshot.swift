@@ -236,6 +236,8 @@ package final class CatalogSnapshot: Sendable {
   func naming(_ type: TypeDescriptor) -> CatalogSelection {
     naming(type.id, or: [type.name, type.multirange].compactMap(\.self).flatMap { [$0, "_" + $0] })
   }
+  /// Objects and all that names them.
+  func around(_ ids: [ObjectID]) -> CatalogSelection { CatalogSelection(records.around(ids), of: self) }
   var everything: CatalogSelection { CatalogSelection(records.all, of: self) }
   package var views: [ViewDescriptor] { everything.views }
   package var sequences: [SequenceDescriptor] { everything.sequences }

@@ -102,7 +102,8 @@ enum CatalogText {
     _ id: ObjectID, _ catalog: CatalogSnapshot, searchPath: [String], pretty: Bool = false,
     to context: SystemContext? = nil
   ) -> String? {
-    for table in catalog.allTables {
+    let near = catalog.naming(id)
+    for table in near.tables {
       func names(_ columns: [Int], _ table: TableDescriptor) -> String {
         columns.map { SQLWriter.quoted(table.column($0).name) }.joined(separator: ", ")
       }
@@ -142,7 +143,7 @@ enum CatalogText {
         return text + (key.isValidated ? "" : " NOT VALID")
       }
     }
-    for type in catalog.types {
+    for type in near.types {
       if let check = type.domain?.checks.first(where: { $0.id == id }) { return domainCheck(check, pretty: pretty) }
     }
     return nil

@@ -50,11 +50,10 @@ enum InformationSchema {
       """
     ) { context throws(SQLError) in
       var rows: [SystemCatalog.Row] = []
-      let sequences = context.catalog.sequences.filter(\.isIdentity)
       for relation in context.classes() where ["r", "p", "v"].contains(relation.kind) {
         for (position, column) in relation.columns.enumerated() {
           let described = relation.table.map { $0.column(column.number) }
-          let identity = described?.identity == nil ? nil : sequences.first { $0.id == described?.sequence }
+          let identity = described?.identity == nil ? nil : described?.sequence.flatMap(context.catalog.sequence)
           func shown(_ value: KeyPath<SequenceDescriptor, Int64>) -> Datum {
             text(identity.map { "\($0[keyPath: value])" })
           }
@@ -166,7 +165,7 @@ enum InformationSchema {
       is_trigger_insertable_into text
       """
     ) { context throws(SQLError) in
-      context.catalog.views.map { view in
+      context.objects.views.map { view in
         let changes = context.changes(to: view.id)
         return [
           text(context.database), text(context.catalog.schema(view.schema)?.name), text(view.name),
@@ -185,7 +184,7 @@ enum InformationSchema {
       increment text, cycle_option text
       """
     ) { context throws(SQLError) in
-      context.catalog.sequences.filter { !$0.isIdentity }.map {
+      context.objects.sequences.filter { !$0.isIdentity }.map {
         [
           text(context.database), text(context.catalog.schema($0.schema)?.name), text($0.name),
           text($0.type.description), int($0.type.id == .int2 ? 16 : $0.type.id == .int4 ? 32 : 64), int(2), int(0),
@@ -207,7 +206,7 @@ enum InformationSchema {
   }
 
   private static func constraints(_ context: SystemContext) -> [Item] {
-    context.catalog.allTables.flatMap { table -> [Item] in
+    context.objects.tables.flatMap { table -> [Item] in
       let keys = table.indexes.filter { $0.constraint != nil && $0.exclusion.isEmpty }.map { index in
         Item(
           table: table, name: index.name, kind: index.isPrimary ? "PRIMARY KEY" : "UNIQUE",

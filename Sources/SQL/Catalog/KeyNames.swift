@@ -53,11 +53,11 @@ package struct KeyNames: Sendable {
     case KeySpace.sequence, KeySpace.statistics:
       let id = ObjectID(KeyNames.number(range.lower, 1))
       guard let catalog else { break }
-      if space == KeySpace.sequence, let sequence = catalog.sequences.first(where: { $0.storage == id }) {
+      if space == KeySpace.sequence, let sequence = catalog.around([id]).sequences.first(where: { $0.storage == id }) {
         return KeyPlace(schema: schema(sequence.schema), table: sequence.name, text: "the next value")
       }
       if id == ObjectID(1) { return KeyPlace(text: "the next object id") }
-      if let table = catalog.allTables.first(where: { $0.storage == id || $0.id == id }) {
+      if let table = catalog.around([id]).tables.first(where: { $0.storage == id || $0.id == id }) {
         let what = space == KeySpace.sequence ? "the next row id" : "statistics"
         return KeyPlace(schema: schema(table.schema), table: table.name, text: what)
       }
@@ -113,7 +113,7 @@ package struct KeyNames: Sendable {
 
   private func relation(_ range: KeyRange, _ isOne: Bool) -> KeyPlace {
     let storage = ObjectID(KeyNames.number(range.lower, 1))
-    for table in catalog?.allTables ?? [] {
+    for table in catalog?.around([storage]).tables ?? [] {
       let index = table.indexes.first { $0.storage == storage }
       guard index != nil || table.storage == storage else { continue }
       let isRows = index == nil || index?.isPrimary == true

@@ -156,8 +156,9 @@ extension SystemCatalog {
       """
     ) { context throws(SQLError) in
       var rows = try procedures(context)
-      let taken = Set(context.catalog.allRoutines.map { Int($0.id.rawValue) })
-      for f in FunctionNumbers.all where !taken.contains(f.number) {
+      for f in FunctionNumbers.all {
+        let id = ObjectID(UInt32(truncatingIfNeeded: f.number))
+        guard context.wants(id, f.name, in: .systemSchema), context.catalog.callable(id) == nil else { continue }
         let volatility =
           switch f.volatility {
           case .immutable: "i"
@@ -176,7 +177,8 @@ extension SystemCatalog {
           isVariadic ? try array(modes, .char) : .null, .null, .null, text(f.name), .null, .null, .null, .null,
         ])
       }
-      for f in TypeFunctions.entries {
+      for f in TypeFunctions.entries
+      where context.wants(ObjectID(UInt32(truncatingIfNeeded: f.number)), f.name, in: .systemSchema) {
         rows.append([
           int(f.number), text(f.name), oid(.systemSchema), oid(.bootstrapRole), int(12), .double(1), .double(0), int(0),
           int(0), text("f"), flag(false), flag(false), flag(true), flag(false), text("i"), text("s"),
@@ -232,7 +234,7 @@ extension SystemCatalog {
     },
     make(12014, "pg_views", "schemaname name, viewname name, viewowner name, definition text") {
       context throws(SQLError) in
-      context.catalog.views.map {
+      context.objects.views.map {
         [
           text(context.catalog.schema($0.schema)?.name), text($0.name), text(context.roleName($0.owner)),
           text($0.laidOut(pretty: false)),
@@ -243,7 +245,7 @@ extension SystemCatalog {
       12042, "pg_matviews",
       "schemaname name, matviewname name, matviewowner name, tablespace name, hasindexes bool, ispopulated bool, definition text"
     ) { context throws(SQLError) in
-      context.catalog.allTables.compactMap { table in
+      context.objects.tables.compactMap { table in
         guard let materialized = table.materialized, let view = table.asView else { return nil }
         return [
           text(context.catalog.schema(table.schema)?.name), text(table.name), text(context.roleName(table.owner)),
@@ -253,7 +255,7 @@ extension SystemCatalog {
     },
     make(12018, "pg_indexes", "schemaname name, tablename name, indexname name, tablespace name, indexdef text") {
       context throws(SQLError) in
-      context.catalog.indexes.map {
+      context.objects.indexes.map {
         [
           text(context.catalog.schema($0.schema)?.name), text(context.catalog.tables[$0.table]?.name), text($0.name),
           .null, text(CatalogText.index($0, context.catalog, to: context)),
@@ -268,7 +270,7 @@ extension SystemCatalog {
       """
     ) { context throws(SQLError) in
       var rows: [Row] = []
-      for sequence in context.catalog.sequences {
+      for sequence in context.objects.sequences {
         let state = try context.sequences.current(sequence.storage, SequenceStore.Rule(sequence))
         rows.append([
           text(context.catalog.schema(sequence.schema)?.name), text(sequence.name),
@@ -290,7 +292,7 @@ extension SystemCatalog {
       analyze_count int8, autoanalyze_count int8
       """
     ) { context throws(SQLError) in
-      context.catalog.allTables.map {
+      context.objects.tables.map {
         [
           oid($0.id), text(context.catalog.schema($0.schema)?.name), text($0.name), int(0), int(0),
           int(Int(max(0, context.rowCount($0)))), int(0),

@@ -85,7 +85,7 @@ extension SystemCatalog {
     },
     make(2604, "pg_attrdef", "oid oid, adrelid oid, adnum int2, adbin pg_node_tree") { context throws(SQLError) in
       var rows: [Row] = []
-      for table in context.catalog.allTables {
+      for table in context.objects.tables {
         for column in table.live {
           guard let value = column.generated ?? column.defaultValue else { continue }
           rows.append([
@@ -106,7 +106,7 @@ extension SystemCatalog {
       """
     ) { context throws(SQLError) in
       var rows: [Row] = []
-      for index in context.catalog.indexes {
+      for index in context.objects.indexes {
         let table = context.catalog.tables[index.table]
         let expressions = index.keys.compactMap { $0.expression.map { context.shown($0, of: table) } }
         rows.append([
@@ -129,7 +129,7 @@ extension SystemCatalog {
       2224, "pg_sequence",
       "seqrelid oid, seqtypid oid, seqstart int8, seqincrement int8, seqmax int8, seqmin int8, seqcache int8, seqcycle bool"
     ) { context throws(SQLError) in
-      context.catalog.sequences.map {
+      context.objects.sequences.map {
         [
           oid($0.id), int(Int($0.type.id.rawValue)), .int($0.start), .int($0.increment), .int($0.maximum),
           .int($0.minimum), .int($0.cache), flag($0.cycles),
@@ -138,7 +138,9 @@ extension SystemCatalog {
     },
     make(2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text") {
       context throws(SQLError) in
-      context.catalog.comments.sorted { ($0.key.object, $0.key.subobject) < ($1.key.object, $1.key.subobject) }.map {
+      context.catalog.comments.filter { context.focus?.number ?? $0.key.object == $0.key.object }.sorted {
+        ($0.key.object, $0.key.subobject) < ($1.key.object, $1.key.subobject)
+      }.map {
         // A composite type is a relation by the same number; what is said of it is said of the type.
         let isType = context.catalog.type($0.key.object) != nil
         let isRelation = !isType && context.catalog.relation($0.key.object) != nil
@@ -164,14 +166,14 @@ extension SystemCatalog {
         item.functions.map { [int(1255), oid($0.id), int(0), int(3079), oid(item.id), int(0), text("e")] }
       }
       let uses =
-        context.catalog.sequences.compactMap { sequence -> Row? in
+        context.objects.sequences.compactMap { sequence -> Row? in
           guard let table = sequence.ownerTable, let column = sequence.ownerColumn else { return nil }
           return [
             int(1259), oid(sequence.id), int(0), int(1259), oid(table), int(column),
             text(sequence.isIdentity ? "i" : "a"),
           ]
         }
-        + context.catalog.queries.flatMap { view -> [Row] in
+        + context.objects.queries.flatMap { view -> [Row] in
           view.dependencies.map { id in
             let type = TypeID(id.rawValue)
             let kind = type.isDefined || type.isDomain || type.isOfDefinedRanges ? 1247 : 1259
@@ -185,7 +187,7 @@ extension SystemCatalog {
       2618, "pg_rewrite",
       "oid oid, rulename name, ev_class oid, ev_type char, ev_enabled char, is_instead bool, ev_qual pg_node_tree, ev_action pg_node_tree"
     ) { context throws(SQLError) in
-      context.catalog.queries.map {
+      context.objects.queries.map {
         [oid($0.id), text("_RETURN"), oid($0.id), text("1"), text("O"), flag(true), text("<>"), .null]
       }
     },
@@ -223,7 +225,7 @@ extension SystemCatalog {
           .null, .null, text(expression),
         ])
       }
-      for table in context.catalog.allTables {
+      for table in context.objects.tables {
         for index in table.indexes {
           guard let id = index.constraint else { continue }
           let type = index.isPrimary ? "p" : index.exclusion.isEmpty ? "u" : "x"

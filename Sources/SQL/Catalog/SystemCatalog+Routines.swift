@@ -7,7 +7,7 @@ extension SystemCatalog {
 
   static func procedures(_ context: SystemContext) throws(SQLError) -> [Row] {
     var rows: [Row] = []
-    for routine in context.catalog.allRoutines {
+    for routine in context.objects.routines where !routine.isSign {
       let inputs = routine.inputs
       let hasOutputs = routine.parameters.contains { $0.mode != .in }
       let letters: [Syntax.RoutineParameter.Mode: String] = [
@@ -47,7 +47,7 @@ extension SystemCatalog {
     """
   ) { context throws(SQLError) in
     var rows: [Row] = []
-    for trigger in context.catalog.allTriggers {
+    for trigger in context.objects.triggers {
       let arguments = trigger.arguments.flatMap { Array($0.utf8) + [0 as UInt8] }
       let state = String(UnicodeScalar(trigger.state.rawValue))
       rows.append([
@@ -110,7 +110,7 @@ extension InformationSchema {
   static func triggers(_ context: SystemContext) -> [[Datum]] {
     let database = text(context.database)
     var rows: [[Datum]] = []
-    for trigger in context.catalog.allTriggers {
+    for trigger in context.objects.triggers {
       guard let table = context.catalog.owner(of: trigger) else { continue }
       let schema = text(context.catalog.schema(table.schema)?.name)
       let definition = RoutineText.trigger(

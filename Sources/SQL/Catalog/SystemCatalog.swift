@@ -77,16 +77,19 @@ struct ClassRow {
 }
 
 extension SystemContext {
-  /// All relations, the system's own included, by oid.
+  /// The relations that are asked for, the system's own included, by oid.
   func classes() -> [ClassRow] {
     var rows: [ClassRow] = []
-    for table in catalog.allTables {
-      rows.append(
-        ClassRow(
-          id: table.id, name: table.name, schema: table.schema,
-          kind: table.materialized != nil ? "m" : table.isPartitioned ? "p" : "r",
-          columns: table.live.map { ($0.number, $0.name, $0.type, $0.notNull) }, owner: table.owner, table: table))
-      for index in table.indexes {
+    let objects = self.objects
+    for table in objects.tables {
+      if wants(table.id, table.name, in: table.schema) {
+        rows.append(
+          ClassRow(
+            id: table.id, name: table.name, schema: table.schema,
+            kind: table.materialized != nil ? "m" : table.isPartitioned ? "p" : "r",
+            columns: table.live.map { ($0.number, $0.name, $0.type, $0.notNull) }, owner: table.owner, table: table))
+      }
+      for index in table.indexes where wants(index.id, index.name, in: index.schema) {
         rows.append(
           ClassRow(
             id: index.id, name: index.name, schema: index.schema, kind: table.isPartitioned ? "I" : "i",
@@ -96,27 +99,27 @@ extension SystemContext {
             }, owner: table.owner, index: index))
       }
     }
-    for view in catalog.views {
+    for view in objects.views where wants(view.id, view.name, in: view.schema) {
       rows.append(
         ClassRow(
           id: view.id, name: view.name, schema: view.schema, kind: "v",
           columns: view.columns.enumerated().map { ($0 + 1, $1.name, $1.type, false) }, owner: view.owner))
     }
-    for sequence in catalog.sequences {
+    for sequence in objects.sequences where wants(sequence.id, sequence.name, in: sequence.schema) {
       rows.append(
         ClassRow(
           id: sequence.id, name: sequence.name, schema: sequence.schema, kind: "S",
           columns: [(1, "last_value", .int8, true), (2, "log_cnt", .int8, true), (3, "is_called", .bool, true)],
           owner: sequence.owner))
     }
-    for type in catalog.types {
+    for type in objects.types where wants(type.id, type.name, in: type.schema) {
       guard let attributes = type.attributes else { continue }
       rows.append(
         ClassRow(
           id: type.id, name: type.name, schema: type.schema, kind: "c",
           columns: attributes.enumerated().map { ($0 + 1, $1.name, $1.type, false) }, owner: type.owner))
     }
-    for system in SystemCatalog.all {
+    for system in SystemCatalog.all where wants(system.id, system.name, in: system.schema) {
       rows.append(
         ClassRow(
           id: system.id, name: system.name, schema: system.schema,

@@ -91,6 +91,8 @@ package struct SystemContext: Sendable {
   var largeObjects: LargeObjects?
   /// For `pg_stat_statements`.
   var figures: StatementFigures?
+  /// Nil where all rows of a relation are asked for.
+  var focus: SystemFocus?
   /// What is built in, to find the types in stored expressions.
   var registry: FunctionRegistry?
   /// Who follows the subscriptions.

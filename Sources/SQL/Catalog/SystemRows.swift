@@ -31,7 +31,9 @@ final class SystemRowsCache: Sendable {
     /// What rights and names are told for.
     var user: String
     var searchPath: [String]
-    var rows: SystemRows
+    var rows: SystemRows?
+    /// While there are none: the work that went into some of them.
+    var spent = 0
   }
   private struct State {
     var catalog: CatalogSnapshot?
@@ -42,22 +44,82 @@ final class SystemRowsCache: Sendable {
   /// Of all relations together; a value takes about 50 bytes.
   private static let mostValues = 2_000_000
 
-  func rows(
-    of relation: SystemRelation, _ catalog: CatalogSnapshot, user: String, searchPath: [String],
-    make: () throws(SQLError) -> [[Datum]]
-  ) throws(SQLError) -> SystemRows {
-    let known = state.withLock { $0.catalog === catalog ? $0.entries[relation.id] : nil }
-    if let known, known.user == user, known.searchPath == searchPath { return known.rows }
-    let rows = SystemRows(try make())
+  /// - Parameter work: what the caller is about to spend if no rows are kept.
+  /// - Returns: the rows, and what all callers have spent for want of them.
+  fileprivate func find(
+    _ relation: SystemRelation, _ context: SystemContext, else work: Int
+  ) -> (rows: SystemRows?, spent: Int) {
+    change(relation, context) { entry in
+      if entry.rows == nil { entry.spent += work }
+      return (entry.rows, entry.spent)
+    }
+  }
+
+  fileprivate func keep(_ rows: SystemRows, of relation: SystemRelation, _ context: SystemContext) {
+    change(relation, context) { $0.rows = rows }
     // Freed outside of the lock.
     _ = state.withLock { state in
-      let old = state
-      if state.catalog !== catalog { state = State(catalog: catalog) }
-      state.entries[relation.id] = Entry(user: user, searchPath: searchPath, rows: rows)
-      let values = state.entries.values.reduce(0) { $0 + $1.rows.all.count * ($1.rows.all.first?.count ?? 0) }
+      let (old, kept) = (state, state.entries.values.compactMap(\.rows))
+      let values = kept.reduce(0) { $0 + $1.all.count * ($1.all.first?.count ?? 0) }
       if values > Self.mostValues || ProcessMemory.isOver { state = State() }
       return old
     }
+  }
+
+  private func change<T: Sendable>(
+    _ relation: SystemRelation, _ context: SystemContext, _ body: (inout Entry) -> T
+  ) -> T {
+    // What goes is freed outside of the lock.
+    state.withLock { state in
+      let gone = state.catalog === context.catalog ? nil : state
+      if gone != nil { state = State(catalog: context.catalog) }
+      let old = state.entries[relation.id]
+      var entry = Entry(user: context.user, searchPath: context.searchPath)
+      if let old, old.user == entry.user, old.searchPath == entry.searchPath { entry = old }
+      let result = body(&entry)
+      state.entries[relation.id] = entry
+      return (result, gone, old)
+    }.0
+  }
+}
+
+/// A system relation as one scan of a statement reads it: as it was when the scan first looked.
+final class SystemReading {
+  let relation: SystemRelation
+  private let context: SystemContext
+  /// Nil where the rows tell more than definitions.
+  private let cache: SystemRowsCache?
+  private let keyColumns: Set<String>
+  private var whole: SystemRows?
+  private var spent = 0
+
+  init(_ relation: SystemRelation, _ context: SystemContext, cache: SystemRowsCache?) {
+    self.relation = relation
+    self.context = context
+    self.cache = cache
+    keyColumns = relation.keyColumns
+  }
+
+  /// At least the rows that have these values in their columns.
+  func rows(with keys: [(place: Int, value: Datum)]) throws(SQLError) -> SystemRows {
+    if let whole { return whole }
+    let records = context.catalog.records
+    let nearest = keys.filter { keyColumns.contains(relation.columns[$0.place].name) }.compactMap { key in
+      // The system's own schemas have no records, and many rows.
+      SystemFocus(key.value, context.catalog).map { ($0, $0.isSystemSchema ? 1000 : records.count(around: $0.seeds)) }
+    }.min { $0.1 < $1.1 }
+    let work = nearest.map { $0.1 + 8 } ?? 0
+    spent += work
+    let known = cache?.find(relation, context, else: work) ?? (rows: nil, spent: spent)
+    // Until the parts have cost as much as the whole.
+    if known.rows == nil, let nearest, max(known.spent, spent) < records.entries.count + 256 {
+      var part = context
+      part.focus = nearest.0
+      return SystemRows(try relation.rows(part))
+    }
+    let rows = if let rows = known.rows { rows } else { SystemRows(try relation.rows(context)) }
+    if known.rows == nil { cache?.keep(rows, of: relation, context) }
+    whole = rows
     return rows
   }
 }

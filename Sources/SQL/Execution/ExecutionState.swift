@@ -42,7 +42,7 @@ protocol StatementServices: AnyObject {
   func setSetting(_ name: String, _ value: String, local: Bool) throws(SQLError) -> String
   /// For a function, which may be called for every row: without the lists of what the session has.
   func systemContext() -> SystemContext
-  func rows(of scan: SystemScan) throws(SQLError) -> SystemRows
+  func reading(of scan: SystemScan) -> SystemReading
   /// What ends the statement.
   var stop: StopSignal { get }
   /// Throws where the statement is to end.
@@ -167,7 +167,7 @@ final class ExecutionState: EvaluationHost {
   /// Where parts of the statement change rows: the keys of the rows that were changed. A row is changed by one part, once.
   @exclusivity(unchecked) var touched: Set<[UInt8]> = []
   /// The rows of system relations by who reads them, who may be a join or a subquery that begins anew for every row.
-  private var systemRows: [ObjectIdentifier: (relation: ObjectID, rows: SystemRows)] = [:]
+  private var systemRows: [ObjectIdentifier: SystemReading] = [:]
   /// Executions so far: tells operators that are opened again whether it is the same one.
   @exclusivity(unchecked) private(set) var generation = 0
   private var sampling: (generation: Int, seed: UInt64)?
@@ -249,16 +249,16 @@ final class ExecutionState: EvaluationHost {
     if !checks.queue.isEmpty { _ = checks.take() }
   }
 
-  func rows(of scan: SystemScan, for source: RowSource) throws(SQLError) -> SystemRows {
+  func reading(of scan: SystemScan, for source: RowSource) -> SystemReading {
     // A sequence is read as it is now, the others as when the statement first looked.
     let relation = scan.relation
     guard relation.schema == .systemSchema || relation.schema == .informationSchema else {
-      return try services.rows(of: scan)
+      return services.reading(of: scan)
     }
-    if let known = systemRows[ObjectIdentifier(source)], known.relation == relation.id { return known.rows }
-    let rows = try services.rows(of: scan)
-    systemRows[ObjectIdentifier(source)] = (relation.id, rows)
-    return rows
+    if let known = systemRows[ObjectIdentifier(source)], known.relation === relation { return known }
+    let reading = services.reading(of: scan)
+    systemRows[ObjectIdentifier(source)] = reading
+    return reading
   }
 
   /// A base for operators that run inside the evaluation of an expression (subqueries, common tables): their expressions'

@@ -13,6 +13,8 @@ final class SubplanRunner {
   private let evaluator: EvaluatingSource
   private let resultArena = Arena(initialBytes: 128)
   private var constant: [Value]?
+  /// Of the row that was found last, the columns that nobody has asked for; and what it has read of the rows around.
+  private var unread: (values: [Datum?], outer: [Datum]) = ([], [])
   private var isKnown = false
   private var exists = false
   private var rows: RowSet?
@@ -34,6 +36,7 @@ final class SubplanRunner {
   func forget() {
     isKnown = false
     constant = nil
+    unread = ([], [])
     rows = nil
     list = nil
     hashed?.forget()
@@ -73,12 +76,24 @@ final class SubplanRunner {
       isKnown = true
       return Value(exists)
     case .scalar: return try row(&context)[0]
-    case .column(let index): return try row(&context)[index]
+    case .column: return try column(Int(arguments[0].int), &context)
     case .array: return try array(&context)
     case .quantified(let comparisons, let all, let negated):
       let result = try quantified(comparisons, all: all, arguments, &context)
       return negated && !result.isNull ? Value(!result.bool) : result
     }
+  }
+
+  /// The columns of one row are asked for one after another: the query runs once for all of them.
+  private func column(_ place: Int, _ context: inout EvaluationContext) throws(SQLError) -> Value {
+    if planned.isConstant { return try row(&context)[place] }
+    let outer = planned.bound.outer.map { Datum(state.frame[$0]) }
+    if place < unread.values.count, unread.outer == outer, let value = unread.values[place].take() {
+      return value.value(in: context.arena)
+    }
+    let values = try row(&context)
+    unread = (values.indices.map { $0 == place ? nil : Datum(values[$0]) }, outer)
+    return values[place]
   }
 
   /// The values of the one row; nulls if there is none.

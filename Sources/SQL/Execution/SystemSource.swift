@@ -19,10 +19,15 @@ final class SystemSource: EvaluatingSource {
   override func open() throws(SQLError) {
     refresh()
     arena.reset()
-    let known = try state.rows(of: scan, for: self)
+    var values: [(place: Int, value: Datum)] = []
+    for (key, expression) in zip(scan.keys, keys) {
+      // What cannot be computed fails in the filter, if a row gets there.
+      if let value = unsafe try? expression.value(frame, &context) { values.append((key.place, Datum(value))) }
+    }
+    let known = try state.reading(of: scan, for: self).rows(with: values)
     (rows, chosen, position) = (known.all, nil, 0)
-    for (key, expression) in zip(scan.keys, keys) where (chosen?.count ?? rows.count) > 1 {
-      let found = known.find(Datum(unsafe try expression.value(frame, &context)), at: key.place)
+    for key in values where (chosen?.count ?? rows.count) > 1 {
+      let found = known.find(key.value, at: key.place)
       if found.count < chosen?.count ?? .max { chosen = found }
     }
   }

@@ -6,12 +6,12 @@ extension SystemCatalog {
   static let inheritance: [SystemRelation] = [
     make(2611, "pg_inherits", "inhrelid oid, inhparent oid, inhseqno int4, inhdetachpending bool") {
       context throws(SQLError) in
-      context.catalog.allTables.flatMap { table in
+      context.objects.tables.flatMap { table in
         table.parents.enumerated().map { place, parent in
           [oid(table.id), oid(parent), int(place + 1), flag(false)]
         }
       }
-        + context.catalog.indexes.compactMap { index in
+        + context.objects.indexes.compactMap { index in
           index.parent.map { [oid(index.id), oid($0), int(1), flag(false)] }
         }
     },
@@ -23,7 +23,7 @@ extension SystemCatalog {
       """
     ) { context throws(SQLError) in
       var rows: [Row] = []
-      for table in context.catalog.allTables {
+      for table in context.objects.tables {
         guard let key = table.partitionKey, let map = context.catalog.partitions[table.id] else { continue }
         let expressions = key.parts.compactMap { $0.expression?.text }
         rows.append([

@@ -424,6 +424,9 @@ struct ExpressionPrinter {
     case .subplan(let id, let arguments):
       subqueries.insert(id)
       let plan = "SubPlan \(id + 1)"
+      if case .column = binder.subqueries[id].kind, case .constant(.int(let place))? = arguments.first?.node {
+        return "(\(plan)).col\(place + 1)"
+      }
       return arguments.isEmpty ? "(\(plan))" : "(\(list(arguments)) = ANY (\(plan)))"
     case .collate(let inner, _): return text(inner)
     }

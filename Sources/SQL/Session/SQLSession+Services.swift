@@ -36,11 +36,10 @@ extension SQLSession: StatementServices {
       subscriptions: database.subscriptionProvider)
   }
 
-  func rows(of scan: SystemScan) throws(SQLError) -> SystemRows {
-    func make() throws(SQLError) -> [[Datum]] { try scan.relation.rows(relationContext()) }
-    guard scan.relation.tellsDefinitions(scan.places) else { return SystemRows(try make()) }
-    return try database.systemRows.rows(
-      of: scan.relation, try catalog(), user: user, searchPath: searchPath, make: make)
+  func reading(of scan: SystemScan) -> SystemReading {
+    let isKept = scan.relation.tellsDefinitions(scan.places)
+    let context = isKept || !scan.relation.keyColumns.isEmpty ? systemContext() : relationContext()
+    return SystemReading(scan.relation, context, cache: isKept ? database.systemRows : nil)
   }
 
   /// For the rows of a system relation: with the lists of what the session has.

@@ -198,10 +198,17 @@ extension SQLSession {
     } else {
       let catalog = try catalog()
       for name in names {
-        let triggers = catalog.allTriggers.filter { $0.isConstraint && $0.name == name.name }
-        let keys = catalog.allTables.flatMap(\.foreignKeys).filter { $0.name == name.name }.map(\.deferrable)
-        let indexes = catalog.indexes.filter { $0.constraint != nil && $0.name == name.name }
-        guard let isDeferrable = (keys + triggers.map(\.deferrable) + indexes.map(\.deferrable)).first else {
+        let near = catalog.around(catalog.records.called(name.name))
+        var (found, indexes): ([Bool], [IndexDescriptor]) = ([], [])
+        // Those of the first schema that has any.
+        for schema in (name.schema.map { [$0] } ?? searchPath).compactMap(catalog.schema(named:)) where found.isEmpty {
+          let triggers = near.triggers.filter { $0.isConstraint && catalog.relation($0.table)?.schema == schema.id }
+          let keys = near.tables.filter { $0.schema == schema.id }.flatMap(\.foreignKeys)
+          indexes = near.indexes.filter { $0.constraint != nil && $0.schema == schema.id && $0.name == name.name }
+          found = keys.filter { $0.name == name.name }.map(\.deferrable)
+          found += triggers.filter { $0.name == name.name }.map(\.deferrable) + indexes.map(\.deferrable)
+        }
+        guard let isDeferrable = found.first else {
           throw SQLError(
             .undefinedObject, "constraint \"\(name.name)\" does not exist", position: place(name.position))
         }
@@ -212,7 +219,7 @@ extension SQLSession {
         deferredChecks.modes[name.name] = deferred
         // A partition's key has a name of its own, and obeys that of the table that it is part of.
         let own = Set(indexes.map(\.id))
-        for part in catalog.indexes
+        for part in own.isEmpty ? [] : catalog.indexes
         where part.parent != nil && part.constraint != nil && !own.isDisjoint(with: catalog.lineage(of: part)) {
           deferredChecks.modes[part.name] = deferred
         }

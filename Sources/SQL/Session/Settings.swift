@@ -425,7 +425,8 @@ struct Settings: Sendable {
   /// A number in `unit`, whichever it is written in.
   static func parse(_ text: String, unit: String) -> Double? {
     let trimmed = text.utf8.contains(32) ? text.split(separator: " ").joined() : text
-    let end = trimmed.utf8.firstIndex { $0 &- 48 > 9 && $0 != 45 && $0 != 46 } ?? trimmed.endIndex
+    // No unit begins with an e.
+    let end = trimmed.utf8.firstIndex { $0 &- 48 > 9 && !"+-.eE".utf8.contains($0) } ?? trimmed.endIndex
     let digits = String(trimmed[..<end])
     guard let number = Int(digits).map(Double.init) ?? Double(digits), abs(number) < 1e15 else { return nil }
     let suffix = String(trimmed[end...])

@@ -239,14 +239,22 @@ package final class DefinedTypes: Sendable {
       sources[item.id] = Source(schema: item.schema, name: item.name, definition: item.definition)
     }
     self.sources = sources
-    var (byID, byName): ([TypeID: Entry], [String: [Entry]]) = ([:], [:])
-    // What is new comes on top, unless something went or changed.
-    let isLarger = old?.sources.allSatisfy { sources[$0.key] == $0.value } ?? false
-    if isLarger, let old { (byID, byName) = (old.byID, old.byName) }
-    for item in types where !isLarger || old?.sources[item.id] == nil {
+    var (byID, byName) = (old?.byID ?? [:], old?.byName ?? [:])
+    var changed: Set<TypeID> = []
+    for (id, source) in old?.sources ?? [:] where sources[id] != source {
+      changed.insert(id)
+      for gone in DefinedTypes.entries(id, source.schema, source.name, source.definition).map(\.info) {
+        byID[gone.id] = nil
+        let rest = byName[gone.name]?.filter { $0.info.id != gone.id } ?? []
+        byName[gone.name] = rest.isEmpty ? nil : rest
+      }
+    }
+    for item in types where old?.sources[item.id] == nil || changed.contains(item.id) {
       for entry in DefinedTypes.entries(item.id, item.schema, item.name, item.definition) {
         byID[entry.info.id] = entry
-        byName[entry.info.name, default: []].append(entry)
+        // In the order of their numbers, however they came: an array may be called as another type is.
+        let place = byName[entry.info.name]?.lastIndex { $0.info.id < entry.info.id }.map { $0 + 1 } ?? 0
+        byName[entry.info.name, default: []].insert(entry, at: place)
       }
     }
     self.byID = byID

@@ -5,7 +5,7 @@ internal import Values
 extension SystemCatalog {
   static let enumRelation = make(3501, "pg_enum", "oid oid, enumtypid oid, enumsortorder float4, enumlabel name") {
     context throws(SQLError) in
-    context.catalog.types.flatMap { type in
+    context.objects.types.flatMap { type in
       (type.labels ?? []).enumerated().map { place, label in
         [int(Int(label.id)), oid(type.id), .double(Double(place + 1)), text(label.name)]
       }
@@ -14,8 +14,10 @@ extension SystemCatalog {
 
   /// The rows of pg_type.
   static func types(_ context: SystemContext) throws(SQLError) -> [Row] {
-    var rows = TypeTable.all.sorted { $0.id < $1.id }.map { row($0, .systemSchema, .bootstrapRole, nil, context) }
-    for type in context.catalog.types + context.catalog.rowTypes {
+    let builtIn = TypeTable.all.filter { context.wants(ObjectID($0.id.rawValue), $0.name, in: .systemSchema) }
+    let objects = context.objects
+    var rows = builtIn.sorted { $0.id < $1.id }.map { row($0, .systemSchema, .bootstrapRole, nil, context) }
+    for type in objects.types + objects.rowTypes {
       let own = type.id.rawValue
       for number in type.multirange == nil ? [own, own | 1] : [own, own | 1, own | 2, own | 3] {
         guard let entry = context.catalog.definedTypes[TypeID(number)] else { continue }
@@ -61,7 +63,7 @@ extension SystemCatalog {
 
   /// The rows of pg_constraint that domains have.
   static func domainConstraints(_ context: SystemContext) -> [Row] {
-    context.catalog.types.flatMap { type in
+    context.objects.types.flatMap { type in
       (type.domain?.checks ?? []).map { check in
         let head = [
           oid(check.id), text(check.name), oid(type.schema), text("c"), flag(false), flag(false),
@@ -114,7 +116,7 @@ extension InformationSchema {
   }
 
   static func userTypes(_ context: SystemContext) -> [[Datum]] {
-    context.catalog.types.filter { $0.attributes != nil }.map { type in
+    context.objects.types.filter { $0.attributes != nil }.map { type in
       [
         text(context.database), text(context.catalog.schema(type.schema)?.name), text(type.name), text("STRUCTURED"),
         text("YES"), .null, .null,
@@ -123,7 +125,7 @@ extension InformationSchema {
   }
 
   static func attributes(_ context: SystemContext) -> [[Datum]] {
-    context.catalog.types.flatMap { type in
+    context.objects.types.flatMap { type in
       (type.attributes ?? []).enumerated().map { place, attribute in
         let own = attribute.type
         let head = [
@@ -139,7 +141,7 @@ extension InformationSchema {
   }
 
   static func domains(_ context: SystemContext) -> [[Datum]] {
-    context.catalog.types.compactMap { type in
+    context.objects.types.compactMap { type in
       guard let domain = type.domain else { return nil }
       let base = domain.base
       let head = domainName(type.type, context) + [dataType(base)]
@@ -151,7 +153,7 @@ extension InformationSchema {
   }
 
   static func domainConstraints(_ context: SystemContext) -> [[Datum]] {
-    context.catalog.types.flatMap { type in
+    context.objects.types.flatMap { type in
       (type.domain?.checks ?? []).map { check in
         let place = domainName(type.type, context)
         return [place[0], place[1], text(check.name)] + place + [text("NO"), text("NO")]

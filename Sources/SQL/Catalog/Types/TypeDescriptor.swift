@@ -133,12 +133,6 @@ extension CatalogSnapshot {
   package func type(_ name: String, in schema: ObjectID) -> TypeDescriptor? {
     types.first { $0.schema == schema && $0.name == name }
   }
-  /// The types of the rows of tables and views.
-  var rowTypes: [TypeDescriptor] {
-    (allTables.map(\.id) + views.map(\.id)).compactMap { TypeID(composite: $0.rawValue) }.compactMap {
-      TypeDescriptor(rows: $0, records)
-    }
-  }
 
   /// The composite type whose values the rows of a relation are, or that it is; `record` where there is none, as for the
   /// system's relations.

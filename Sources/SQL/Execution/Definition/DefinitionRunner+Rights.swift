@@ -252,14 +252,15 @@ extension DefinitionRunner {
     }
     var found: [String] = []
     for schema in catalog.schemas where schema.owner == role.id { found.append("owner of schema \(schema.name)") }
-    var relations = catalog.allTables.map { Relation.table($0) }
-    relations += catalog.views.map { Relation.view($0) }
-    relations += catalog.sequences.filter { $0.ownerTable == nil }.map { Relation.sequence($0) }
+    let near = catalog.naming(role.id)
+    var relations = near.tables.map { Relation.table($0) }
+    relations += near.views.map { Relation.view($0) }
+    relations += near.sequences.filter { $0.ownerTable == nil }.map { Relation.sequence($0) }
     for relation in relations where relation.owner(in: catalog) == role.id {
       found.append("owner of \(relation.kindName.1) \(shown(relation))")
     }
-    for type in catalog.types where type.owner == role.id { found.append("owner of type \(self.shown(type))") }
-    for routine in catalog.allRoutines + catalog.signs where routine.owner == role.id {
+    for type in near.types where type.owner == role.id { found.append("owner of type \(self.shown(type))") }
+    for routine in near.routines where routine.owner == role.id {
       let schema = catalog.schema(routine.schema)?.name ?? "?"
       let prefix = path.contains(schema) ? "" : "\(schema)."
       let isSearch = routine.kind == .searchConfiguration
@@ -268,7 +269,7 @@ extension DefinitionRunner {
           ? "owner of text search configuration \(prefix)\(routine.name)"
           : "owner of function \(prefix)\(routine.signature)")
     }
-    for security in catalog.rowSecurity.values {
+    for security in near.rowSecurity {
       guard let table = catalog.tables[security.table] else { continue }
       for policy in security.policies where policy.roles.contains(role.id) {
         found.append("target of policy \(policy.name) on table \(shown(.table(table)))")
