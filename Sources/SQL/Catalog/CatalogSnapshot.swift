@@ -11,6 +11,9 @@ package import Values
 package final class CatalogSnapshot: Sendable {
   /// The value under `KeySpace.catalogVersion`.
   package let version: UInt64
+  /// No other has it. Catalogs that transactions have made for themselves may have the versions of others.
+  let serial = CatalogSnapshot.serials.add(1, ordering: .relaxed).newValue
+  private static let serials = Atomic<UInt64>(0)
   package let records: CatalogRecords
   package let comments: Comments
   package let access: AccessLists
@@ -136,7 +139,8 @@ package final class CatalogSnapshot: Sendable {
     let composites = Self.composites(records) { [names = relations.names, schemasByName] name, schema in
       schemasByName[schema].flatMap { names[CatalogRelations.Name(schema: $0.id, name: name)] }
     }
-    if let old, types == nil, schemas == nil {
+    // The entries have the names of their schemas.
+    if let old, types == nil, !steps.contains(where: { $0.old?.record.kind == .schema }) {
       definedTypes = DefinedTypes(old.definedTypes, composites: composites)
     } else {
       definedTypes = Self.defined(self.types, records, composites, like: old?.definedTypes)

@@ -229,7 +229,6 @@ package struct PlannedStatement: Sendable {
   package var relations: Set<ObjectID>
   /// Whether a function of the user's is called that may write.
   package var callsVolatileRoutines = false
-  package var catalogVersion: UInt64
   /// Whether parameters stand where their values could change the plan.
   package var comparesParameters = false
 }

@@ -150,7 +150,7 @@ final class Planner {
     return PlannedStatement(
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
-      callsVolatileRoutines: binder.callsVolatileRoutines, catalogVersion: binder.catalog.version,
+      callsVolatileRoutines: binder.callsVolatileRoutines,
       comparesParameters: comparesParameters)
   }
 

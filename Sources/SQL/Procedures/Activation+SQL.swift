@@ -149,8 +149,8 @@ extension Activation {
 
   // MARK: EXECUTE
 
-  /// The statement that a text is, and the values of its parameters.
-  private func prepared(_ dynamic: Step.DynamicPiece) throws(SQLError) -> (PreparedStatement, [Datum], text: String) {
+  /// The statements that a text is, at least one, and the values of their parameters.
+  private func prepared(_ dynamic: Step.DynamicPiece) throws(SQLError) -> ([PreparedStatement], [Datum]) {
     guard let text = try text(dynamic.text) else {
       throw SQLError(SQLState(rawValue: "22004"), "query string argument of EXECUTE is null")
     }
@@ -164,47 +164,59 @@ extension Activation {
     // Beside a trigger's transition tables a text may mean something else.
     let key = session.transitionTables.isEmpty ? RepeatedStatements.Key(text: text, types: types) : nil
     if let key, let known = session.dynamicStatements.find(key, settings: session.settings.meaning) {
-      return (known, arguments, text)
+      return ([known], arguments)
     }
     do throws(SQLError) {
       let parsed = try SQLParser.parse(text)
-      guard parsed.count <= 1 else {
-        throw SQLError(
-          .featureNotSupported, "EXECUTE of several statements at once is not supported",
-          hint: "Say EXECUTE for each.")
-      }
-      if case .createTableAs(let create)? = parsed.first?.statement, text.lowercased().contains("into"),
+      if case .createTableAs(let create)? = parsed.last?.statement, text.lowercased().contains("into"),
         create.withData, !text.lowercased().contains("create")
       {
         throw SQLError(
           .featureNotSupported, "EXECUTE of SELECT ... INTO is not implemented",
           hint: "You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS instead.")
       }
-      let statement = PreparedStatement(
-        text: text, statement: parsed.first?.statement, position: 0, parameterTypes: types)
-      statement.transitions = session.transitionTables
-      statement.dynamicKey = key
-      if key != nil, types.isEmpty, text.utf8.count <= RepeatedStatements.longestText, let only = parsed.first,
-        only.parameterCount == 0
-      {
-        statement.pattern = StatementPattern(only.statement, text: text)
+      let all = (parsed.isEmpty ? [nil] : parsed.map(\.statement)).map {
+        PreparedStatement(text: text, statement: $0, position: 0, parameterTypes: types)
       }
-      switch statement.statement {
-      case .explain?, .show?:
+      for statement in all { statement.transitions = session.transitionTables }
+      guard parsed.count == 1 else { return (all, arguments) }
+      all[0].dynamicKey = key
+      if key != nil, types.isEmpty, text.utf8.count <= RepeatedStatements.longestText, parsed[0].parameterCount == 0 {
+        all[0].pattern = StatementPattern(parsed[0].statement, text: text)
+      }
+      return (all, arguments)
+    } catch { throw Activation.placed(error, in: text) }
+  }
+
+  private static func placed(_ error: SQLError, in text: String) -> SQLError {
+    var told = error
+    if let position = told.position { told.query = SQLError.Query(text, position) }
+    told.position = nil
+    return told
+  }
+
+  /// EXPLAIN and SHOW as queries that give what they answer; other statements as they are.
+  private func answered(
+    _ statement: PreparedStatement, _ arguments: [Datum]
+  ) throws(SQLError) -> (PreparedStatement, [Datum]) {
+    switch statement.statement {
+    case .explain?, .show?:
+      do throws(SQLError) {
         let answer = try session.answer(of: statement, arguments, isVolatile: program.isVolatile)
-        return (answer ?? statement, answer == nil ? arguments : [], text)
-      default: return (statement, arguments, text)
-      }
-    } catch {
-      var told = error
-      if let position = told.position { told.query = SQLError.Query(text, position) }
-      told.position = nil
-      throw told
+        return (answer ?? statement, answer == nil ? arguments : [])
+      } catch { throw Activation.placed(error, in: statement.text) }
+    default: return (statement, arguments)
     }
   }
 
+  /// INTO takes what the last statement gives.
   func execute(_ dynamic: Step.DynamicPiece, _ into: Step.IntoStep?) throws(SQLError) {
-    let (prepared, arguments, text) = try self.prepared(dynamic)
+    let (all, arguments) = try prepared(dynamic)
+    for statement in all { try execute(statement, arguments, statement === all.last ? into : nil) }
+  }
+
+  private func execute(_ given: PreparedStatement, _ values: [Datum], _ into: Step.IntoStep?) throws(SQLError) {
+    let (prepared, arguments) = try answered(given, values)
     guard let statement = prepared.statement else { return }
     if case .transaction = statement {
       throw SQLError(
@@ -221,7 +233,7 @@ extension Activation {
       }
       return try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
     }
-    try run(prepared, statement, into, text: text, isDynamic: true, arguments)
+    try run(prepared, statement, into, text: given.text, isDynamic: true, arguments)
   }
 
   // MARK: Queries
@@ -240,8 +252,12 @@ extension Activation {
       default: return (prepared, nil)
       }
     case .dynamic(let dynamic):
-      let (prepared, arguments, _) = try self.prepared(dynamic)
-      return (prepared, arguments)
+      let (all, arguments) = try self.prepared(dynamic)
+      guard all.count == 1 else {
+        throw SQLError(SQLState(rawValue: "42P11"), "cannot open multi-query plan as cursor")
+      }
+      let (statement, values) = try answered(all[0], arguments)
+      return (statement, values)
     }
   }
 

@@ -225,7 +225,7 @@ extension SQLSession {
     for _ in 0..<8 {
       let catalog = try catalog()
       keepsFigures = catalog.keepsFigures
-      if measurement == nil, localCatalog == nil, prepared.catalogVersion == catalog.version,
+      if measurement == nil, prepared.catalogSerial == catalog.serial,
         let runner = prepared.runner, !runner.isBusy,
         isPlannedForPath(prepared), isPlannedForSizes(prepared)
       {
@@ -242,15 +242,13 @@ extension SQLSession {
         measurement.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
         return runner
       }
-      if localCatalog == nil {
-        prepared.runner = runner
-        prepared.catalogVersion = catalog.version
-        prepared.searchPath = searchPath
-        prepared.user = user
-        prepared.appliesPolicies = appliesPolicies
-        prepared.settingsGeneration = settings.generation
-        prepared.plannedSettings = settings.meaning
-      }
+      prepared.runner = runner
+      prepared.catalogSerial = catalog.serial
+      prepared.searchPath = searchPath
+      prepared.user = user
+      prepared.appliesPolicies = appliesPolicies
+      prepared.settingsGeneration = settings.generation
+      prepared.plannedSettings = settings.meaning
       return runner
     }
     throw SQLError(

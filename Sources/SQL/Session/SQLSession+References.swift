@@ -303,7 +303,10 @@ extension SQLSession {
       guard let parsed = try SQLParser.parseStatement(text) else { return 0 }
       statement = PreparedStatement(text: text, statement: parsed.statement, position: 0, parameterTypes: all)
       statement.isInternal = true
-      if referenceStatements.count > 256 { referenceStatements.removeAll() }
+      // One at a time: a table may have hundreds that refer to it, whose turns come one after another.
+      if referenceStatements.count > 1024, let some = referenceStatements.keys.randomElement() {
+        referenceStatements[some] = nil
+      }
       referenceStatements[text] = statement
     }
     let runner = try self.runner(statement)

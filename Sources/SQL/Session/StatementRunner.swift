@@ -218,7 +218,7 @@ package final class PreparedStatement {
   /// The columns of the rows; nil if there are none.
   package fileprivate(set) var columns: [ColumnDescription]?
   var runner: StatementRunner?
-  var catalogVersion: UInt64 = .max
+  var catalogSerial: UInt64 = .max
   var searchPath: [String] = []
   /// Whose rights were checked when it was planned.
   var user = ""

@@ -28,7 +28,7 @@ struct TemporaryObjects {
   private(set) var generation: UInt64
   let schemaName: String
 
-  private static let generations = Atomic<UInt64>(1 << 62)
+  private static let generations = Atomic<UInt64>(0)
 
   init(session: UInt64) {
     schemaName = "pg_temp_\(session)"
@@ -107,7 +107,7 @@ struct TemporaryObjects {
     for (id, entry) in records { edit.entries[id] = entry }
     edit.change(seen?.objects.comments ?? CatalogSnapshot.Comments(), to: comments)
     edit.change(seen?.objects.access ?? AccessLists(), to: access)
-    return CatalogSnapshot(version: Self.generations.add(1, ordering: .relaxed).newValue, edit, of: seen?.all ?? shared)
+    return CatalogSnapshot(version: shared.version, edit, of: seen?.all ?? shared)
   }
 }
 

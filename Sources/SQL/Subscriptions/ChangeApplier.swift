@@ -124,7 +124,7 @@ package final class ChangeApplier {
 
   private func target(_ relation: ChangeMessage.Relation) throws(SQLError) -> AppliedTable {
     let catalog = try work.catalog()
-    if targets.catalog != catalog.version { targets = (catalog.version, [:]) }
+    if targets.catalog != catalog.serial { targets = (catalog.serial, [:]) }
     if let known = targets.tables[relation.id] { return known }
     let made = try AppliedTable(relation, catalog)
     targets.tables[relation.id] = made

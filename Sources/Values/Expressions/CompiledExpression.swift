@@ -58,7 +58,9 @@ package import Syntax
       for raw in [instruction.a, instruction.b] where raw >> 30 == OperandSpace.parameter.rawValue {
         limit = max(limit, Int(raw & 0x3fff_ffff) + 1)
       }
-      if instruction.op == .store || instruction.op == .storeElement { limit = max(limit, Int(instruction.b) + 1) }
+      if instruction.op == .store || instruction.op == .storeElement || instruction.op == .appendElement {
+        limit = max(limit, Int(instruction.b) + 1)
+      }
     }
     parameterLimit = limit
     self.type = type
@@ -270,7 +272,7 @@ package import Syntax
         let isWord = value.kind != .bytes && value.kind != .bigNumeric
         let variables = unsafe UnsafeMutablePointer(mutating: bases[3])
         unsafe variables[Int(i.b)] = isWord ? value : context.kept(value, in: Int(i.b))
-      case .storeElement:
+      case .storeElement, .appendElement:
         do throws(SQLError) { try unsafe storeElement(i, bases, registers, &context) } catch { throw placed(error, pc) }
       case .round:
         do throws(SQLError) { try context.beginRound() } catch { throw placed(error, pc) }
@@ -442,10 +444,13 @@ package import Syntax
     let slot = Int(i.b)
     let array = unsafe UnsafeMutablePointer(mutating: bases[3]) + slot
     let arguments = unsafe registers + Int(i.dst)
-    let (place, element) = unsafe (arguments[1], arguments[2])
-    if !place.isNull, unsafe try memory.put(element, storage, at: place.int, in: slot, &array.pointee) { return }
+    let count = i.op == .appendElement ? 2 : 3
+    let (place, element) = unsafe (count == 2 ? nil : arguments[1], arguments[count - 1])
+    if place?.isNull != true, unsafe try memory.put(element, storage, at: place?.int, in: slot, &array.pointee) {
+      return
+    }
     unsafe arguments[0] = array.pointee
-    let changed = unsafe try functions[Int(i.c)](Arguments(UnsafePointer(arguments), count: 3), &context)
+    let changed = unsafe try functions[Int(i.c)](Arguments(UnsafePointer(arguments), count: count), &context)
     unsafe array.pointee = memory.kept(changed, in: slot)
   }
 

@@ -33,6 +33,17 @@ package struct ComputationCompiler {
   package mutating func store(_ value: TypedExpression, in slot: Int) throws(SQLError) {
     let held = expressions.heldRegisters
     defer { expressions.heldRegisters = held }
+    // `a := a || x`
+    if case .call(let function, let arguments) = value.node, function.name == "array_append", function.routine == 0,
+      case .parameter(slot + 1) = arguments[0].node, let element = value.type.element
+    {
+      let base = try expressions.registers(2)
+      try expressions.value(arguments[1], into: base + 1)
+      let anew = expressions.function(function)
+      expressions.emit(
+        Instruction(op: .appendElement, aux: element.storage.rawValue, dst: base, b: UInt32(slot), c: anew), nil)
+      return
+    }
     let source = try expressions.value(value)
     expressions.emit(Instruction(op: .store, a: source.raw, b: UInt32(slot)), nil)
   }

@@ -7,6 +7,7 @@ internal import Syntax
   @safe @exclusivity(unchecked) private var homes: [Arena?]
   @safe @exclusivity(unchecked) private var spares: [Arena?]
   @safe @exclusivity(unchecked) private var isUsed = false
+  private lazy var scratch = Arena(initialBytes: 64)
 
   package init(count: Int) {
     homes = Array(repeating: nil, count: count)
@@ -40,20 +41,26 @@ internal import Syntax
   // MARK: Arrays
 
   /// Puts an element into an array of one dimension where that lies, also behind the last one: loops that fill arrays do not
-  /// copy them. False where the array has to be made anew.
+  /// copy them.
+  ///
+  /// - Parameter place: nil for behind the last one.
+  /// - Returns: false where the array has to be made anew.
   func put(
-    _ element: Value, _ storage: StorageClass, at place: Int64, in slot: Int, _ array: inout Value
+    _ element: Value, _ storage: StorageClass, at place: Int64?, in slot: Int, _ array: inout Value
   ) throws(SQLError) -> Bool {
     guard !element.isNull, let home = homes[slot], array.kind == .bytes, case var bytes = array.bytes,
       bytes.count >= 16, bytes[4] == 1, bytes[5] == 0, home.isLast(bytes)
     else { return false }
     let count = Int(bytes.load(8, as: Int32.self))
-    let index = Int(place) - Int(bytes.load(12, as: Int32.self))
-    guard let size = storage.fixedSize else {
-      guard storage == .variable, index >= 0, index < count else { return false }
-      return try replace(index, of: count, by: element.bytes, in: slot, &array)
-    }
+    let index = place.map { Int($0) - Int(bytes.load(12, as: Int32.self)) } ?? count
     guard index >= 0, index <= count, index < ArrayBuilder.elementLimit else { return false }
+    guard let size = storage.fixedSize else {
+      guard storage == .numeric else { return try put(element.bytes, at: index, of: count, in: slot, &array) }
+      var packed = ByteBuffer(capacity: NumericCodec.packedSize(element))
+      NumericCodec.pack(element, into: &packed)
+      scratch.reset()
+      return try put(packed.copied(into: scratch), at: index, of: count, in: slot, &array)
+    }
     if index == count {
       bytes = try longer(bytes, by: size, home, slot)
       unsafe UnsafeMutableRawPointer(mutating: bytes.start).storeBytes(
@@ -64,12 +71,25 @@ internal import Syntax
     return true
   }
 
-  /// Puts another element of any length into an array of `count`: what lies behind the old one moves.
-  private func replace(
-    _ index: Int, of count: Int, by element: Bytes, in slot: Int, _ array: inout Value
+  /// Puts an element of any length into an array of `count`: what lies behind the old one moves.
+  private func put(
+    _ element: Bytes, at index: Int, of count: Int, in slot: Int, _ array: inout Value
   ) throws(SQLError) -> Bool {
     var bytes = array.bytes
     let data = 16 + 4 * count
+    if index == count {
+      let length = bytes.count
+      guard let home = homes[slot], !bytes.overlaps(element), length + 4 + element.count < 1 << 30 else { return false }
+      bytes = try longer(bytes, by: 4 + element.count, home, slot)
+      let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
+      unsafe (start + data + 4).copyMemory(from: start + data, byteCount: length - data)
+      unsafe (start + length + 4).copyMemory(from: element.start, byteCount: element.count)
+      unsafe start.storeBytes(
+        of: UInt32(length - data + element.count).littleEndian, toByteOffset: data, as: UInt32.self)
+      unsafe start.storeBytes(of: Int32(count + 1).littleEndian, toByteOffset: 8, as: Int32.self)
+      array = Value(bytes)
+      return true
+    }
     let first = index == 0 ? 0 : Int(bytes.load(12 + 4 * index, as: UInt32.self))
     let end = Int(bytes.load(16 + 4 * index, as: UInt32.self))
     let (length, more) = (bytes.count, element.count - (end - first))

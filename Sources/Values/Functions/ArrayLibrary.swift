@@ -239,8 +239,13 @@ enum ArrayLibrary {
     guard view.dimensions <= 1 else {
       throw SQLError(SQLState(rawValue: "22000"), "argument must be empty or one-dimensional array")
     }
-    let values = atEnd ? try view.values + items : items + (try view.values)
     let lower = view.dimensions == 1 ? view.lowerBound(0) : 1
+    if view.count > 8 {
+      let more = try ArrayView(try ArrayBuilder.make(items, element: element, arena).bytes)
+      let (x, y) = atEnd ? (view, more) : (more, view)
+      if let all = try ArrayView.joined(x, y, element: element, lowerBound: lower, arena) { return all }
+    }
+    let values = atEnd ? try view.values + items : items + (try view.values)
     return try ArrayBuilder.make(values, element: element, dimensions: [(values.count, lower)], arena)
   }
 
@@ -250,6 +255,7 @@ enum ArrayLibrary {
     let (x, y) = (try ArrayView(a.bytes), try ArrayView(b.bytes))
     if x.count == 0 { return b }
     if y.count == 0 { return a }
+    if let all = try ArrayView.joined(x, y, element: element, lowerBound: x.lowerBound(0), arena) { return all }
     func mismatch() -> SQLError {
       SQLError(SQLState(rawValue: "2202E"), "cannot concatenate incompatible arrays")
     }

@@ -96,6 +96,37 @@ package struct ArrayView {
     }
   }
 
+  /// The elements of two arrays, copied as they lie; nil unless both have one dimension and no null.
+  static func joined(
+    _ x: ArrayView, _ y: ArrayView, element: TypeID, lowerBound: Int, _ arena: Arena
+  ) throws(SQLError) -> Value? {
+    let (count, size) = (x.count + y.count, x.bytes.count + y.bytes.count - 16)
+    guard x.isPlain, y.isPlain, x.element == element, y.element == element, count <= ArrayBuilder.elementLimit,
+      size < 1 << 30, x.storage.fixedSize.map({ size == 16 + count * $0 }) ?? true
+    else { return nil }
+    try StatementMemory.require(size)
+    // Elements of a fixed size are all data.
+    let (first, second) = x.storage.fixedSize == nil ? (16 + 4 * x.count, 16 + 4 * y.count) : (16, 16)
+    let bytes = unsafe try arena.build(capacity: size) { start in
+      var at = 0
+      for part in [
+        x.bytes[0..<first], y.bytes[16..<second], x.bytes[first..<x.bytes.count], y.bytes[second..<y.bytes.count],
+      ] {
+        unsafe (start + at).copyMemory(from: part.start, byteCount: part.count)
+        at += part.count
+      }
+      unsafe start.storeBytes(of: Int32(count).littleEndian, toByteOffset: 8, as: Int32.self)
+      unsafe start.storeBytes(of: Int32(lowerBound).littleEndian, toByteOffset: 12, as: Int32.self)
+      for place in stride(from: 16, to: second, by: 4) {
+        let end = y.bytes.load(place, as: UInt32.self) &+ UInt32(x.bytes.count - first)
+        unsafe start.storeBytes(of: end.littleEndian, toByteOffset: first + place - 16, as: UInt32.self)
+      }
+      return size
+    }
+    return Value(bytes)
+  }
+  private var isPlain: Bool { dimensions == 1 && bitmap == 0 }
+
   /// PostgreSQL's array_cmp: elements, then the number of them, then the dimensions.
   static func compare(_ a: Bytes, _ b: Bytes) -> Int {
     guard let x = try? ArrayView(a), let y = try? ArrayView(b), let order = ValueOrder(x.element) else {

@@ -24,10 +24,11 @@ extension CatalogSnapshot {
         let binder = Binder(catalog: self, registry: registry, searchPath: searchPath, format: TextFormat())
         check = DomainCheck(type, domain, over: checks[beneath], binder)
         check.elements = beneath & 1 == 1 ? registry.domains[beneath] : checks[beneath]?.elements
+        check.made = (check.function, domain.base.info.array.map(check.elements))
       }
       checks[number] = check
-      registry.domains[number] = check.function
-      if let array = domain.base.info.array { registry.domains[number | 1] = check.elements(array) }
+      registry.domains[number] = check.made.one
+      registry.domains[number | 1] = check.made.array
     }
     return checks
   }
@@ -40,6 +41,8 @@ struct DomainCheck: Sendable {
   let notNull: Bool
   /// What checks the elements, where the domain lies over an array of another.
   var elements: ScalarFunction?
+  /// What the registry has for the domain and for arrays of it.
+  var made: (one: ScalarFunction?, array: ScalarFunction?)
   /// Those of the domain beneath it come first.
   let tests: [(name: String, test: Result<CompiledExpression, SQLError>)]
 
