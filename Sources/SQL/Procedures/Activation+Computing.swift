@@ -216,7 +216,7 @@ private struct ComputationMaker {
       throw NotComputed()
     }
     let new = try value(piece, SQLType(element, modifier: type.modifier))
-    try compiler.store(new, at: value(places[0], .int4), in: slot, of: type)
+    try compiler.store(new, at: places.map { try value($0, .int4) }, in: slot, of: type)
   }
 
   /// The slot that a target is, or has the element of, and its type.

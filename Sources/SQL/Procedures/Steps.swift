@@ -102,7 +102,7 @@ extension Step.Target {
   fileprivate var mayCompute: Bool {
     if case .variable(let variable) = place, !variable.isPlain { return false }
     guard let part = parts.first else { return true }
-    if case .element(let places) = part { return parts.count == 1 && places.count == 1 }
+    if case .element(let places) = part { return parts.count == 1 && places.count <= 6 }
     return false
   }
 }

@@ -58,7 +58,7 @@ package import Syntax
       for raw in [instruction.a, instruction.b] where raw >> 30 == OperandSpace.parameter.rawValue {
         limit = max(limit, Int(raw & 0x3fff_ffff) + 1)
       }
-      if instruction.op == .store || instruction.op == .storeElement || instruction.op == .appendElement {
+      if instruction.op == .store || instruction.op == .storeElement {
         limit = max(limit, Int(instruction.b) + 1)
       }
     }
@@ -272,7 +272,7 @@ package import Syntax
         let isWord = value.kind != .bytes && value.kind != .bigNumeric
         let variables = unsafe UnsafeMutablePointer(mutating: bases[3])
         unsafe variables[Int(i.b)] = isWord ? value : context.kept(value, in: Int(i.b))
-      case .storeElement, .appendElement:
+      case .storeElement:
         do throws(SQLError) { try unsafe storeElement(i, bases, registers, &context) } catch { throw placed(error, pc) }
       case .round:
         do throws(SQLError) { try context.beginRound() } catch { throw placed(error, pc) }
@@ -444,11 +444,9 @@ package import Syntax
     let slot = Int(i.b)
     let array = unsafe UnsafeMutablePointer(mutating: bases[3]) + slot
     let arguments = unsafe registers + Int(i.dst)
-    let count = i.op == .appendElement ? 2 : 3
-    let (place, element) = unsafe (count == 2 ? nil : arguments[1], arguments[count - 1])
-    if place?.isNull != true, unsafe try memory.put(element, storage, at: place?.int, in: slot, &array.pointee) {
-      return
-    }
+    let count = Int(i.a) + 2
+    let (subscripts, element) = unsafe (Arguments(UnsafePointer(arguments + 1), count: count - 2), arguments[count - 1])
+    if unsafe try memory.put(element, storage, at: subscripts, in: slot, &array.pointee) { return }
     unsafe arguments[0] = array.pointee
     let changed = unsafe try functions[Int(i.c)](Arguments(UnsafePointer(arguments), count: count), &context)
     unsafe array.pointee = memory.kept(changed, in: slot)
@@ -465,6 +463,10 @@ package import Syntax
     let function = tables.functions[Int(i.b)]
     if view.count == 0 { return Value(isAll) }
     if x.isNull, function.isStrict { return .sqlNull }
+    // `= ANY` and `<> ALL` of integers, as paths that must not meet themselves have it.
+    if case .compare(isAll ? .notEqual : .equal, .int)? = function.intrinsic, let has = view.contains(integer: x.int) {
+      return Value(has != isAll)
+    }
     var sawNull = false
     let arguments = unsafe Arguments(UnsafePointer(registers + Int(i.c)), count: 2)
     for index in 0..<view.count {

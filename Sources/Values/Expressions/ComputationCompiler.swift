@@ -37,12 +37,7 @@ package struct ComputationCompiler {
     if case .call(let function, let arguments) = value.node, function.name == "array_append", function.routine == 0,
       case .parameter(slot + 1) = arguments[0].node, let element = value.type.element
     {
-      let base = try expressions.registers(2)
-      try expressions.value(arguments[1], into: base + 1)
-      let anew = expressions.function(function)
-      expressions.emit(
-        Instruction(op: .appendElement, aux: element.storage.rawValue, dst: base, b: UInt32(slot), c: anew), nil)
-      return
+      return try store(arguments[1], of: element, at: [], in: slot, otherwise: function)
     }
     let source = try expressions.value(value)
     expressions.emit(Instruction(op: .store, a: source.raw, b: UInt32(slot)), nil)
@@ -50,17 +45,28 @@ package struct ComputationCompiler {
 
   /// Puts a value into the array that the variable of this slot has.
   package mutating func store(
-    _ element: TypedExpression, at place: TypedExpression, in slot: Int, of array: SQLType
+    _ element: TypedExpression, at places: [TypedExpression], in slot: Int, of array: SQLType
+  ) throws(SQLError) {
+    let type = array.element ?? element.type.id
+    let anew = ArrayAssignment.element(array.id, type, subscripts: places.count)
+    try store(element, of: type, at: places, in: slot, otherwise: anew)
+  }
+
+  private mutating func store(
+    _ element: TypedExpression, of type: TypeID, at places: [TypedExpression], in slot: Int,
+    otherwise anew: ScalarFunction
   ) throws(SQLError) {
     let held = expressions.heldRegisters
     defer { expressions.heldRegisters = held }
-    let base = try expressions.registers(3)
-    try expressions.value(place, into: base + 1)
-    try expressions.value(element, into: base + 2)
-    let type = array.element ?? element.type.id
-    let anew = expressions.function(ArrayAssignment.element(array.id, type, subscripts: 1))
+    let base = try expressions.registers(places.count + 2)
+    for (index, part) in (places + [element]).enumerated() {
+      try expressions.value(part, into: base + 1 + UInt16(index))
+    }
+    let function = expressions.function(anew)
     expressions.emit(
-      Instruction(op: .storeElement, aux: type.storage.rawValue, dst: base, b: UInt32(slot), c: anew), nil)
+      Instruction(
+        op: .storeElement, aux: type.storage.rawValue, dst: base, a: UInt32(places.count), b: UInt32(slot), c: function),
+      nil)
   }
 
   /// The jumps that are taken unless the condition is true.

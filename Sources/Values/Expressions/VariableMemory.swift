@@ -40,75 +40,104 @@ internal import Syntax
 
   // MARK: Arrays
 
-  /// Puts an element into an array of one dimension where that lies, also behind the last one: loops that fill arrays do not
-  /// copy them.
+  /// Puts an element into an array where that lies, also behind the last one: loops that fill arrays do not copy them.
   ///
-  /// - Parameter place: nil for behind the last one.
+  /// - Parameter subscripts: none for behind the last one.
   /// - Returns: false where the array has to be made anew.
   func put(
-    _ element: Value, _ storage: StorageClass, at place: Int64?, in slot: Int, _ array: inout Value
+    _ element: Value, _ storage: StorageClass, at subscripts: Arguments, in slot: Int, _ array: inout Value
   ) throws(SQLError) -> Bool {
     guard !element.isNull, let home = homes[slot], array.kind == .bytes, case var bytes = array.bytes,
-      bytes.count >= 16, bytes[4] == 1, bytes[5] == 0, home.isLast(bytes)
+      bytes.count >= 16, Int(bytes[4]) == max(subscripts.count, 1), home.isLast(bytes)
     else { return false }
-    let count = Int(bytes.load(8, as: Int32.self))
-    let index = place.map { Int($0) - Int(bytes.load(12, as: Int32.self)) } ?? count
-    guard index >= 0, index <= count, index < ArrayBuilder.elementLimit else { return false }
-    guard let size = storage.fixedSize else {
-      guard storage == .numeric else { return try put(element.bytes, at: index, of: count, in: slot, &array) }
-      var packed = ByteBuffer(capacity: NumericCodec.packedSize(element))
-      NumericCodec.pack(element, into: &packed)
-      scratch.reset()
-      return try put(packed.copied(into: scratch), at: index, of: count, in: slot, &array)
+    let (dimensions, hasNull) = (Int(bytes[4]), bytes[5] != 0)
+    var (count, index) = (1, 0)
+    for dimension in 0..<dimensions {
+      let length = Int(bytes.load(8 + 8 * dimension, as: Int32.self))
+      var place = length
+      if subscripts.count > 0 {
+        if subscripts[dimension].isNull { return false }
+        place = Int(subscripts[dimension].int) - Int(bytes.load(12 + 8 * dimension, as: Int32.self))
+      }
+      guard place >= 0, place < length || place == length && dimensions == 1 && !hasNull else { return false }
+      (count, index) = (count * length, index * length + place)
     }
-    if index == count {
-      bytes = try longer(bytes, by: size, home, slot)
-      unsafe UnsafeMutableRawPointer(mutating: bytes.start).storeBytes(
-        of: Int32(count + 1).littleEndian, toByteOffset: 8, as: Int32.self)
-      array = Value(bytes)
+    guard index < ArrayBuilder.elementLimit else { return false }
+    let bitmap = 8 + 8 * dimensions
+    let body = bitmap + (hasNull ? (count + 7) / 8 : 0)
+    // An array without nulls has no bitmap.
+    if hasNull, !Self.hasNull(in: bytes[bitmap..<body], besides: index) { return false }
+    if let size = storage.fixedSize {
+      if index == count { bytes = try longer(bytes, by: size, home, slot) }
+      unsafe RowLayout.store(element, storage, at: UnsafeMutableRawPointer(mutating: bytes.start) + body + size * index)
+    } else {
+      let data = storage == .numeric ? packed(element) : element.bytes
+      // An element of the array itself would move with the others.
+      guard !bytes.overlaps(data), bytes.count + 4 + data.count < 1 << 30 else { return false }
+      bytes =
+        index == count
+        ? try appending(data, to: bytes, of: count, home, slot)
+        : try replacing(index, by: data, in: bytes, ends: body..<body + 4 * count, home, slot)
     }
-    unsafe RowLayout.store(element, storage, at: UnsafeMutableRawPointer(mutating: bytes.start) + 16 + size * index)
+    let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
+    if index == count { unsafe start.storeBytes(of: Int32(count + 1).littleEndian, toByteOffset: 8, as: Int32.self) }
+    if hasNull {
+      let others = bytes[bitmap + index / 8] & ~(1 << UInt8(index & 7))
+      unsafe start.storeBytes(of: others, toByteOffset: bitmap + index / 8, as: UInt8.self)
+    }
+    array = Value(bytes)
     return true
   }
 
-  /// Puts an element of any length into an array of `count`: what lies behind the old one moves.
-  private func put(
-    _ element: Bytes, at index: Int, of count: Int, in slot: Int, _ array: inout Value
-  ) throws(SQLError) -> Bool {
-    var bytes = array.bytes
-    let data = 16 + 4 * count
-    if index == count {
-      let length = bytes.count
-      guard let home = homes[slot], !bytes.overlaps(element), length + 4 + element.count < 1 << 30 else { return false }
-      bytes = try longer(bytes, by: 4 + element.count, home, slot)
-      let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
-      unsafe (start + data + 4).copyMemory(from: start + data, byteCount: length - data)
-      unsafe (start + length + 4).copyMemory(from: element.start, byteCount: element.count)
-      unsafe start.storeBytes(
-        of: UInt32(length - data + element.count).littleEndian, toByteOffset: data, as: UInt32.self)
-      unsafe start.storeBytes(of: Int32(count + 1).littleEndian, toByteOffset: 8, as: Int32.self)
-      array = Value(bytes)
-      return true
+  /// It looks outwards: who fills an array from either end has the next null beside him.
+  private static func hasNull(in bitmap: Bytes, besides index: Int) -> Bool {
+    let own = index / 8
+    if bitmap[own] & ~(1 << UInt8(index & 7)) != 0 { return true }
+    return (1..<max(bitmap.count, 1)).contains { distance in
+      own + distance < bitmap.count && bitmap[own + distance] != 0 || distance <= own && bitmap[own - distance] != 0
     }
-    let first = index == 0 ? 0 : Int(bytes.load(12 + 4 * index, as: UInt32.self))
-    let end = Int(bytes.load(16 + 4 * index, as: UInt32.self))
-    let (length, more) = (bytes.count, element.count - (end - first))
-    // An element of the array itself would move with the others.
-    guard let home = homes[slot], !bytes.overlaps(element), length + more < 1 << 30 else { return false }
-    if more > 0 { bytes = try longer(bytes, by: more, home, slot) }
+  }
+
+  private func packed(_ number: Value) -> Bytes {
+    var buffer = ByteBuffer(capacity: NumericCodec.packedSize(number))
+    NumericCodec.pack(number, into: &buffer)
+    scratch.reset()
+    return buffer.copied(into: scratch)
+  }
+
+  /// An element of any length behind `count` others, which make room for its end.
+  private func appending(
+    _ element: Bytes, to array: Bytes, of count: Int, _ home: Arena, _ slot: Int
+  ) throws(SQLError) -> Bytes {
+    let (data, length) = (16 + 4 * count, array.count)
+    let bytes = try longer(array, by: 4 + element.count, home, slot)
+    let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
+    unsafe (start + data + 4).copyMemory(from: start + data, byteCount: length - data)
+    unsafe (start + length + 4).copyMemory(from: element.start, byteCount: element.count)
+    unsafe start.storeBytes(of: UInt32(length - data + element.count).littleEndian, toByteOffset: data, as: UInt32.self)
+    return bytes
+  }
+
+  /// Another element of any length: what lies behind the old one moves.
+  private func replacing(
+    _ index: Int, by element: Bytes, in array: Bytes, ends: Range<Int>, _ home: Arena, _ slot: Int
+  ) throws(SQLError) -> Bytes {
+    let (own, data) = (ends.lowerBound + 4 * index, ends.upperBound)
+    let first = index == 0 ? 0 : Int(array.load(own - 4, as: UInt32.self))
+    let end = Int(array.load(own, as: UInt32.self))
+    let (length, more) = (array.count, element.count - (end - first))
+    let bytes = more > 0 ? try longer(array, by: more, home, slot) : array
     let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
     if more != 0 {
       let rest = unsafe start + data + end
       unsafe (rest + more).copyMemory(from: rest, byteCount: length - data - end)
-      for place in stride(from: 16 + 4 * index, to: data, by: 4) {
+      for place in stride(from: own, to: data, by: 4) {
         let end = Int(bytes.load(place, as: UInt32.self)) + more
         unsafe start.storeBytes(of: UInt32(end).littleEndian, toByteOffset: place, as: UInt32.self)
       }
     }
     unsafe (start + data + first).copyMemory(from: element.start, byteCount: element.count)
-    if more < 0, let home = homes[slot] { bytes = home.shorten(bytes, to: length + more) }
-    array = Value(bytes)
-    return true
+    return more < 0 ? home.shorten(bytes, to: length + more) : bytes
   }
 
   private func longer(_ bytes: Bytes, by size: Int, _ home: Arena, _ slot: Int) throws(SQLError) -> Bytes {

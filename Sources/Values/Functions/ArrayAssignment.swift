@@ -27,6 +27,9 @@ package enum ArrayAssignment {
         try extend(&values, &dimensions, places[0]...places[0])
         values[places[0] - dimensions[0].lowerBound] = value
       } else {
+        guard view.dimensions == subscripts else {
+          throw SQLError(SQLState(rawValue: "2202E"), "wrong number of array subscripts")
+        }
         guard let offset = view.offset(places) else { throw outOfRange() }
         values[offset] = value
       }

@@ -125,6 +125,17 @@ package struct ArrayView {
     }
     return Value(bytes)
   }
+
+  /// Nil unless the elements are integers of four or eight bytes, and none is null.
+  func contains(integer wanted: Int64) -> Bool? {
+    guard bitmap == 0 else { return nil }
+    switch storage {
+    case .int32: return (0..<count).contains { Int64(bytes.load(body + 4 * $0, as: Int32.self)) == wanted }
+    case .int64: return (0..<count).contains { bytes.load(body + 8 * $0, as: Int64.self) == wanted }
+    default: return nil
+    }
+  }
+
   private var isPlain: Bool { dimensions == 1 && bitmap == 0 }
 
   /// PostgreSQL's array_cmp: elements, then the number of them, then the dimensions.
