@@ -108,6 +108,24 @@ END $$;
 
 CREATE OR REPLACE FUNCTION dearer_than(least_price int) RETURNS SETOF looked_up LANGUAGE sql STABLE
 AS 'SELECT * FROM looked_up WHERE price > least_price';
+
+CREATE OR REPLACE FUNCTION collected(n int) RETURNS int LANGUAGE plpgsql AS $$
+DECLARE ids int[] := '{}';
+BEGIN
+  FOR i IN 1..n LOOP ids := ids || i; END LOOP;
+  RETURN cardinality(ids);
+END $$;
+
+CREATE OR REPLACE FUNCTION migrated(tables int) RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE found_columns bigint := 0;
+BEGIN
+  FOR i IN 1..tables LOOP
+    EXECUTE format('CREATE TABLE step%1$s (id int, note text); ALTER TABLE step%1$s ADD made date', i);
+    found_columns := found_columns + count(*) FROM information_schema.columns WHERE table_name = 'step' || i;
+  END LOOP;
+  FOR i IN 1..tables LOOP EXECUTE format('DROP TABLE step%s', i); END LOOP;
+  RETURN found_columns;
+END $$;
 """
 
 INDEXES = ""

@@ -59,3 +59,9 @@ SELECT sum(r.price) FROM generate_series(1, 20000) i, prices_from(i) r;
 
 -- 18 one row of a function that is a query, for each row
 SELECT count(*), sum(d.price) FROM generate_series(1, 2000) i JOIN dearer_than(i % 7) d ON d.id = i;
+
+-- 19 an array that grows by an element in each round
+SELECT collected(200000);
+
+-- 20 a migration that asks the catalog after each of its steps
+SELECT migrated(300);

@@ -29,7 +29,8 @@ final class SteadyValue: @unchecked Sendable {
     return try replaced(expression)
   }
 
-  /// Whether it does some work, over nothing but constants and parameters. Functions of users run as often as they are called.
+  /// Whether it does some work, over nothing but constants and parameters. Functions of users run as often as they are called,
+  /// but for those that are compiled in their place.
   private static func isKept(_ expression: TypedExpression) -> Bool {
     switch expression.node {
     case .call, .cast(_, .function): break
@@ -41,11 +42,22 @@ final class SteadyValue: @unchecked Sendable {
         switch part.node {
         case .constant, .parameter, .array, .coalesce, .nullif: false
         case .call(let function, _), .cast(_, .function(let function)):
-          function.routine != 0 || function.volatility == .volatile
+          !isBuiltIn(function)
         case .cast: false
         default: true
         }
       }
+  }
+
+  /// Whether it comes down to built-in functions that are not volatile.
+  private static func isBuiltIn(_ function: ScalarFunction) -> Bool {
+    guard let body = function.inlined else { return function.routine == 0 && function.volatility != .volatile }
+    return !body.contains { part in
+      switch part.node {
+      case .call(let inner, _), .cast(_, .function(let inner)): !isBuiltIn(inner)
+      default: false
+      }
+    }
   }
 
   private func value(_ context: inout EvaluationContext) throws(SQLError) -> Value {
