@@ -247,11 +247,14 @@ extension Binder {
     var computed: [(slot: FrameSlot, expression: TypedExpression)] = []
     var columns: [ScopeColumn] = []
     let produced = query.plan.slots
+    // A column that is there twice is two: a grouping set may have one of them.
+    var taken: SlotSet = []
     for output in query.columns {
       let expression = try resolver.settle(output.expression)
       let slot: FrameSlot
-      if case .column(let own) = expression.node, produced.contains(own) {
+      if case .column(let own) = expression.node, produced.contains(own), !taken.contains(own) {
         slot = own
+        taken.insert(own)
       } else {
         slot = newSlot(expression.type)
         computed.append((slot, expression))

@@ -5,8 +5,8 @@ internal import Values
 // Functions in SQL that are nothing but a query: in FROM they are read as a subquery is, so that conditions, joins and limits of
 // the caller reach their tables.
 //
-// The conditions are PostgreSQL's: a set of rows, not volatile, not strict, without rights or settings of its own; arguments that
-// may be computed any number of times. Whatever cannot be bound so is called, and the call says what is wrong.
+// The conditions are PostgreSQL's: a set of rows, not volatile, not strict, without rights or settings of its own. And its
+// arguments cost next to nothing, since each row of its tables may compute them. Whatever cannot be bound so is called, and the call says what is wrong.
 
 /// Whom a function's statement is bound for, in whatever view or policy its call stands.
 struct Caller {
@@ -50,7 +50,7 @@ extension Binder {
       }
       arguments.append(try resolver.assigned(bound, to: input.type.unmodified))
     }
-    guard arguments.allSatisfy({ $0.volatility != .volatile }), let wanted = routine.columns(catalog) else {
+    guard arguments.allSatisfy(\.isRepeatable), let wanted = routine.columns(catalog) else {
       return nil
     }
 
@@ -64,10 +64,10 @@ extension Binder {
     (inlinedArguments, allowsModifyingCommonTables) = (arguments, false)
     inlinedRoutines.insert(routine.id)
     variables = self.names(of: arguments, routine)
-    let first = slotCount
+    let clauses = clausesAgainstInlining
     var bound = try bind(query, parent: variables?.scope)
     try checkRights()
-    guard bound.columns.count == wanted.count, lastLockedSlot < first else { return nil }
+    guard bound.columns.count == wanted.count, clausesAgainstInlining == clauses else { return nil }
     for (place, column) in wanted.enumerated() {
       let value = bound.columns[place].expression
       // One column of records may be the whole row.
@@ -90,6 +90,23 @@ extension Binder {
     }
     names.scope.namespace.items.append(RangeItem(alias: routine.name, columns: names.scope.namespace.columns))
     return names
+  }
+}
+
+extension TypedExpression {
+  /// Whether it may be computed any number of times.
+  fileprivate var isRepeatable: Bool {
+    if SteadyValue.isKept(self) { return true }
+    switch node {
+    case .constant, .parameter, .column, .row, .field, .array, .coalesce, .cast(_, .relabel): break
+    case .call(let function, _): guard case .arithmetic? = function.intrinsic else { return false }
+    case .cast(let inner, .function(let function)):
+      guard function.routine == 0, [inner.type.id, type.id].allSatisfy({ $0.info.category == .numeric }) else {
+        return false
+      }
+    default: return false
+    }
+    return children.allSatisfy(\.isRepeatable)
   }
 }
 

@@ -90,7 +90,7 @@ extension Binder {
       throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(scan.table.name)\"")
     }
     var scan = scan
-    lastLockedSlot = max(lastLockedSlot, scan.base)
+    clausesAgainstInlining += 1
     let key = scan.possibleKeySlot ?? newSlot(.bytea)
     scan.keySlot = key
     use(.table(scan.table)) { $0.isLocked = true }

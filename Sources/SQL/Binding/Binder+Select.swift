@@ -4,6 +4,7 @@ internal import Values
 extension Binder {
   /// SELECT with the ORDER BY, LIMIT and locking of the query around it.
   func select(_ select: Syntax.Select, _ query: Syntax.Query, _ scope: Scope) throws(SQLError) -> BoundQuery {
+    var parts = SelectParts(firstSlot: slotCount)
     var plan = try from(select.from, scope)
     if let condition = select.condition {
       plan = .filter(plan, try self.condition(condition, scope, .whereClause, "WHERE"))
@@ -11,7 +12,6 @@ extension Binder {
     let context = SelectContext()
     context.namedWindows = select.windows
     scope.select = context
-    var parts = SelectParts()
     parts.outputs = try targets(select.targets, scope, .select)
     try groupBy(select, scope, &parts)
     if let having = select.having { parts.having = try condition(having, scope, .having, "HAVING") }
@@ -46,6 +46,8 @@ extension Binder {
 
   /// The parts of a SELECT while it is bound: every expression in one place, so that grouping and windows rewrite all.
   struct SelectParts {
+    /// Those before it are of the queries around.
+    let firstSlot: FrameSlot
     var outputs: [OutputColumn] = []
     var keys: [GroupKey] = []
     var sets: [[Int]] = []
@@ -272,6 +274,7 @@ extension Binder {
       sets = sets.filter { seen.insert(Set($0)).inserted }
     }
     parts.sets = sets
+    if sets.count > 1 { clausesAgainstInlining += 1 }
     // Outputs that are keys read them: where a grouping set leaves the key out, they are null.
     for index in parts.outputs.indices {
       guard let key = parts.outputs[index].key else { continue }
@@ -360,8 +363,11 @@ extension Binder {
     if output == nil, let index = parts.keys.firstIndex(where: { $0.expression.isSame(as: expression) }) {
       return index
     }
-    let isTaken = parts.keys.contains { $0.slot == expression.columnSlot }
-    let slot = isTaken ? newSlot(expression.type) : expression.columnSlot ?? newSlot(expression.type)
+    // Groups are written into the slot: it must be this query's, and no other key's.
+    let own = expression.columnSlot.flatMap { slot in
+      slot < parts.firstSlot || parts.keys.contains { $0.slot == slot } ? nil : slot
+    }
+    let slot = own ?? newSlot(expression.type)
     parts.keys.append(GroupKey(expression: expression, slot: slot))
     if let output { parts.outputs[output].key = parts.keys.count - 1 }
     return parts.keys.count - 1

@@ -66,8 +66,8 @@ package final class Binder {
   var caller: Caller?
   /// What `$n` means within a function's query.
   var inlinedArguments: [TypedExpression]?
-  /// Where the columns of the last table begin whose rows are locked.
-  var lastLockedSlot: FrameSlot = -1
+  /// Counts what keeps a function's query a call: row locks, and grouping sets, which tell an argument from an equal constant.
+  var clausesAgainstInlining = 0
   /// Tables that a trigger's function can read by name: what its statement changed.
   var transitions: [String: SetFunction] = [:]
   /// The user's functions that the statement calls itself, not through views.

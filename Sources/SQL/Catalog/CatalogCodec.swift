@@ -83,6 +83,9 @@ package enum CatalogRecord: Hashable, Sendable {
 }
 
 /// Writes and reads the fields of records.
+///
+/// What a record names is learned here, for locks and for finding dependents: an object's number, a type or an expression must be
+/// put as such, never as a plain number or text.
 struct CatalogWriter {
   var writer = ByteWriter(capacity: 256)
   /// What was named so far, if that is asked (NamedObjects.swift).

@@ -138,7 +138,7 @@ extension SystemCatalog {
     },
     make(2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text") {
       context throws(SQLError) in
-      context.catalog.comments.filter { context.focus?.number ?? $0.key.object == $0.key.object }.sorted {
+      context.catalog.comments.filter { context.focus == nil || context.focus?.number == $0.key.object }.sorted {
         ($0.key.object, $0.key.subobject) < ($1.key.object, $1.key.subobject)
       }.map {
         // A composite type is a relation by the same number; what is said of it is said of the type.

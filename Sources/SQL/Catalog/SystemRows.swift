@@ -93,6 +93,10 @@ final class SystemReading {
   private var whole: SystemRows?
   private var spent = 0
 
+  /// Work counts objects whose rows are made: these for the system's own, which have no records, and for beginning at all.
+  private static let systemWork = 256
+  private static let leastWork = 8
+
   init(_ relation: SystemRelation, _ context: SystemContext, cache: SystemRowsCache?) {
     self.relation = relation
     self.context = context
@@ -105,14 +109,15 @@ final class SystemReading {
     if let whole { return whole }
     let records = context.catalog.records
     let nearest = keys.filter { keyColumns.contains(relation.columns[$0.place].name) }.compactMap { key in
-      // The system's own schemas have no records, and many rows.
-      SystemFocus(key.value, context.catalog).map { ($0, $0.isSystemSchema ? 1000 : records.count(around: $0.seeds)) }
+      SystemFocus(key.value, context.catalog).map {
+        ($0, $0.isSystemSchema ? Self.systemWork : records.count(around: $0.seeds))
+      }
     }.min { $0.1 < $1.1 }
-    let work = nearest.map { $0.1 + 8 } ?? 0
+    let work = nearest.map { $0.1 + Self.leastWork } ?? 0
     spent += work
     let known = cache?.find(relation, context, else: work) ?? (rows: nil, spent: spent)
     // Until the parts have cost as much as the whole.
-    if known.rows == nil, let nearest, max(known.spent, spent) < records.entries.count + 256 {
+    if known.rows == nil, let nearest, max(known.spent, spent) < records.entries.count + Self.systemWork {
       var part = context
       part.focus = nearest.0
       return SystemRows(try relation.rows(part))

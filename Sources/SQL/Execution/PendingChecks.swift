@@ -14,23 +14,23 @@ final class CheckRule {
     case unique(TableDescriptor, IndexDescriptor)
   }
   let kind: Kind
-  /// The constraint's name, if it can be deferred.
-  let deferrableName: String?
+  /// The constraint's number, or that of its index, if it can be deferred.
+  let deferrable: ObjectID?
   let isInitiallyDeferred: Bool
 
   /// - Parameter action: of a foreign key, what becomes of the rows that refer. Only a refusal without one can wait for the commit.
   init(_ kind: Kind, action: ForeignKey.Action = .noAction) {
     self.kind = kind
-    let (name, isDeferrable, isDeferred) =
+    let (id, isDeferrable, isDeferred) =
       switch kind {
-      case .reference(_, let key): (key.name, key.deferrable, key.initiallyDeferred)
+      case .reference(_, let key): (key.id, key.deferrable, key.initiallyDeferred)
       case .referenced(_, let other):
-        (other.key.name, other.key.deferrable && action == .noAction, other.key.initiallyDeferred)
+        (other.key.id, other.key.deferrable && action == .noAction, other.key.initiallyDeferred)
       case .trigger(let own):
-        (own.entry.descriptor.name, own.entry.descriptor.deferrable, own.entry.descriptor.initiallyDeferred)
-      case .unique(_, let index): (index.name, true, index.initiallyDeferred)
+        (own.entry.descriptor.id, own.entry.descriptor.deferrable, own.entry.descriptor.initiallyDeferred)
+      case .unique(_, let index): (index.id, true, index.initiallyDeferred)
       }
-    (deferrableName, isInitiallyDeferred) = (isDeferrable ? name : nil, isDeferrable && isDeferred)
+    (deferrable, isInitiallyDeferred) = (isDeferrable ? id : nil, isDeferrable && isDeferred)
   }
 
   var isReference: Bool {

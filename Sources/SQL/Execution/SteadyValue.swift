@@ -31,7 +31,7 @@ final class SteadyValue: @unchecked Sendable {
 
   /// Whether it does some work, over nothing but constants and parameters. Functions of users run as often as they are called,
   /// but for those that are compiled in their place.
-  private static func isKept(_ expression: TypedExpression) -> Bool {
+  static func isKept(_ expression: TypedExpression) -> Bool {
     switch expression.node {
     case .call, .cast(_, .function): break
     case .cast(let inner, _) where !inner.children.isEmpty: break

@@ -84,7 +84,8 @@ final class SubplanRunner {
     }
   }
 
-  /// The columns of one row are asked for one after another: the query runs once for all of them.
+  /// The columns of one row are asked for one after another: the query runs once for all of them. It runs again when
+  /// one is asked for a second time, or with other values around: either means another row.
   private func column(_ place: Int, _ context: inout EvaluationContext) throws(SQLError) -> Value {
     if planned.isConstant { return try row(&context)[place] }
     let outer = planned.bound.outer.map { Datum(state.frame[$0]) }

@@ -168,8 +168,8 @@ extension Activation {
     }
     do throws(SQLError) {
       let parsed = try SQLParser.parse(text)
-      if case .createTableAs(let create)? = parsed.last?.statement, text.lowercased().contains("into"),
-        create.withData, !text.lowercased().contains("create")
+      if let last = parsed.last, case .createTableAs = last.statement,
+        !String(decoding: Array(text.utf8)[last.range], as: UTF8.self).lowercased().hasPrefix("create")
       {
         throw SQLError(
           .featureNotSupported, "EXECUTE of SELECT ... INTO is not implemented",

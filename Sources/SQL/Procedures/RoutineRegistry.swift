@@ -28,8 +28,10 @@ struct KnownRegistries: Sendable {
         switch record {
         case .schema where step.old != nil: return KnownRegistries()
         case .routine(let routine):
-          // Operators and constraints call functions.
-          guard step.old == nil, !routine.isSign, routine.language != RoutineDescriptor.nativeLanguage else {
+          // Operators and constraints call functions, and may find another of the same name.
+          guard step.old == nil, !routine.isSign, routine.language != RoutineDescriptor.nativeLanguage,
+            records.called(routine.name).count == 1
+          else {
             return KnownRegistries()
           }
         case .type(let type) where type.definition == .known || type.multirange != nil: return KnownRegistries()

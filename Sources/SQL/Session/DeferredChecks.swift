@@ -1,15 +1,17 @@
+internal import Values
+
 /// What waits for the commit of a session's transaction, and which constraints do.
 struct DeferredChecks {
   /// A moment to go back to.
   struct Mark {
     fileprivate var replacedCount: Int
     fileprivate var count: Int
-    fileprivate var modes: [String: Bool]
+    fileprivate var modes: [ObjectID?: Bool]
   }
 
   var queue = CheckQueue()
-  /// What SET CONSTRAINTS has said of each name, and of all as "": whether it is deferred.
-  var modes: [String: Bool] = [:]
+  /// What SET CONSTRAINTS has said of each constraint, and of all as nil: whether it is deferred.
+  var modes: [ObjectID?: Bool] = [:]
   /// Queues that were run before the commit. What they found, and did, may be rolled back: then they wait again.
   private var replaced: [CheckQueue] = []
 
@@ -18,8 +20,8 @@ struct DeferredChecks {
 
   /// Whether it waits for the commit, as constraints are set now.
   func isDeferred(_ rule: CheckRule) -> Bool {
-    guard let name = rule.deferrableName else { return false }
-    return modes[name] ?? modes[""] ?? rule.isInitiallyDeferred
+    guard let id = rule.deferrable else { return false }
+    return modes[id] ?? modes[nil] ?? rule.isInitiallyDeferred
   }
 
   /// All that wait; then none do.

@@ -192,47 +192,6 @@ extension SQLSession {
     }
   }
 
-  private func setConstraints(_ names: [Syntax.QualifiedName], _ deferred: Bool) throws(SQLError) -> String {
-    if names.isEmpty {
-      deferredChecks.modes = ["": deferred]
-    } else {
-      let catalog = try catalog()
-      for name in names {
-        let near = catalog.around(catalog.records.called(name.name))
-        var (found, indexes): ([Bool], [IndexDescriptor]) = ([], [])
-        // Those of the first schema that has any.
-        for schema in (name.schema.map { [$0] } ?? searchPath).compactMap(catalog.schema(named:)) where found.isEmpty {
-          let triggers = near.triggers.filter { $0.isConstraint && catalog.relation($0.table)?.schema == schema.id }
-          let keys = near.tables.filter { $0.schema == schema.id }.flatMap(\.foreignKeys)
-          indexes = near.indexes.filter { $0.constraint != nil && $0.schema == schema.id && $0.name == name.name }
-          found = keys.filter { $0.name == name.name }.map(\.deferrable)
-          found += triggers.filter { $0.name == name.name }.map(\.deferrable) + indexes.map(\.deferrable)
-        }
-        guard let isDeferrable = found.first else {
-          throw SQLError(
-            .undefinedObject, "constraint \"\(name.name)\" does not exist", position: place(name.position))
-        }
-        guard isDeferrable else {
-          throw SQLError(
-            .wrongObjectType, "constraint \"\(name.name)\" is not deferrable", position: place(name.position))
-        }
-        deferredChecks.modes[name.name] = deferred
-        // A partition's key has a name of its own, and obeys that of the table that it is part of.
-        let own = Set(indexes.map(\.id))
-        for part in own.isEmpty ? [] : catalog.indexes
-        where part.parent != nil && part.constraint != nil && !own.isDisjoint(with: catalog.lineage(of: part)) {
-          deferredChecks.modes[part.name] = deferred
-        }
-      }
-    }
-    if !deferred {
-      // What was deferred until now is checked at once.
-      let checks = deferredChecks.take(mayGoBack: isInSubtransaction || routines.depth > 0)
-      if let transaction, !checks.isEmpty { try check(checks, transaction) }
-    }
-    return "SET CONSTRAINTS"
-  }
-
   private func lock(_ lock: Syntax.LockTable) throws(SQLError) -> String {
     guard block == .explicit else {
       throw SQLError(.noActiveTransaction, "LOCK TABLE can only be used in transaction blocks")
