@@ -202,7 +202,7 @@ extension FunctionRegistry {
       add(routine, "VARIADIC \(key)", types, nil, columns)
       let fixed = Array(types.dropLast())
       add(routine, key, fixed, element, columns)
-      if last.defaultValue != nil { add(routine, key, fixed, nil, columns) }
+      for left in 0..<optional { add(routine, key, Array(fixed.dropLast(left)), nil, columns) }
       return
     }
     for left in 0...optional { add(routine, key, Array(types.dropLast(left)), nil, columns) }
