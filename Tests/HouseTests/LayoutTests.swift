@@ -63,7 +63,7 @@ enum House {
   /// The standard library's modules, and the packages each module was allowed with a reason.
   static let system: Set<String> = ["Swift", "Synchronization", "Glibc", "Darwin"]
   static let packages: [String: Set<String>] = [
-    "SQL": ["OrderedCollections"],
+    "SQL": ["HashTreeCollections", "OrderedCollections"],
     "Simulation": ["Foundation", "FoundationEssentials"],
     "Server": ["NIOCore", "NIOPosix", "NIOHTTP1", "Logging", "CoreMetrics", "Metrics"],
     "Shell": ["Dispatch", "Foundation", "FoundationEssentials"],

@@ -14,7 +14,7 @@ enum Programs {
     "CSynod", "Encoding", "Paxos", "Platform", "Log", "Commits", "Replication", "Storage", "Transactions", "Syntax",
     "Values",
     "SQL",
-    "Synod", "OrderedCollections", "InternalCollectionsUtilities", "ContainersPreview",
+    "Synod", "HashTreeCollections", "OrderedCollections", "InternalCollectionsUtilities", "ContainersPreview",
   ]
 
   struct Outcome {
