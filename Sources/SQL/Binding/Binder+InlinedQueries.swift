@@ -1,4 +1,3 @@
-internal import Platform
 internal import Syntax
 internal import Values
 
@@ -6,7 +5,8 @@ internal import Values
 // the caller reach their tables.
 //
 // The conditions are PostgreSQL's: a set of rows, not volatile, not strict, without rights or settings of its own. And its
-// arguments cost next to nothing, since each row of its tables may compute them. Whatever cannot be bound so is called, and the call says what is wrong.
+// arguments cost next to nothing, since each row of its tables may compute them. Whatever cannot be bound so is called, and the
+// call says what is wrong.
 
 /// Whom a function's statement is bound for, in whatever view or policy its call stands.
 struct Caller {
@@ -15,6 +15,10 @@ struct Caller {
 }
 
 extension Binder {
+  // Functions that each call the next twice, or with an argument twice, would double the statement at every step.
+  private static let mostInlinedQueries = 64
+  private static let mostArgumentParts = 256
+
   /// The statement is to be run by the one whose path and rights the binder has, and nothing of it is kept in the catalog.
   func allowInlinedQueries() { caller = rights.map { Caller(searchPath: searchPath, rights: $0) } }
 
@@ -22,11 +26,14 @@ extension Binder {
   func inlining(
     _ function: SetFunction, _ given: [TypedExpression]
   ) -> (plan: LogicalPlan, slots: [FrameSlot])? {
-    guard let caller, function.routine != 0, let routine = catalog.routine(ObjectID(function.routine)),
+    guard let caller, inlinedQueries < Self.mostInlinedQueries, function.routine != 0,
+      given.allSatisfy({ !$0.hasMoreParts(than: Self.mostArgumentParts) }),
+      let routine = catalog.routine(ObjectID(function.routine)),
       routine.isInlinableQuery, !inlinedRoutines.contains(routine.id), routine.mayBeCalled(with: caller.rights),
       let parsed = try? SQLParser.parse(routine.body), parsed.count == 1,
       case .query(let query) = parsed[0].statement, parsed[0].statement.writingVerb == nil
     else { return nil }
+    inlinedQueries += 1
     let before = (subqueries, commonTables, repeatedTables, scannedTables, uses, rowGuards, relationsUsed)
     let calledVolatile = callsVolatileRoutines
     callsVolatileRoutines = false
@@ -94,6 +101,14 @@ extension Binder {
 }
 
 extension TypedExpression {
+  fileprivate func hasMoreParts(than most: Int) -> Bool {
+    var count = 0
+    return contains { _ in
+      count += 1
+      return count > most
+    }
+  }
+
   /// Whether it may be computed any number of times.
   fileprivate var isRepeatable: Bool {
     if SteadyValue.isKept(self) { return true }

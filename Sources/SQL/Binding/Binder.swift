@@ -64,6 +64,8 @@ package final class Binder {
   var inlinedRoutines: Set<ObjectID> = []
   /// Nil where functions in FROM are called whatever they are (Binder+InlinedQueries.swift).
   var caller: Caller?
+  /// How many of their queries were bound.
+  var inlinedQueries = 0
   /// What `$n` means within a function's query.
   var inlinedArguments: [TypedExpression]?
   /// Counts what keeps a function's query a call: row locks, and grouping sets, which tell an argument from an equal constant.

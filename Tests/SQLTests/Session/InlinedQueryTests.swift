@@ -23,6 +23,20 @@ import Testing
     #expect(plan.contains { $0.contains("Function Scan") } != asSubquery, "\(plan)")
   }
 
+  /// Put in their places to the end, these would be 4,096 queries, or an argument of as many parts.
+  @Test(arguments: ["SELECT * FROM NEXT(k + k)", "SELECT * FROM NEXT(k) UNION ALL SELECT * FROM NEXT(k) WHERE k < 0"])
+  func functionsThatDoubleAreCalledInTheEnd(_ body: String) throws {
+    let sql = try TestSQL()
+    let session = sql.session()
+    for depth in 0...12 {
+      let query = depth == 0 ? "SELECT k" : body.replacing("NEXT", with: "f\(depth - 1)")
+      _ = session.lines("CREATE FUNCTION f\(depth)(k int) RETURNS SETOF int LANGUAGE sql STABLE AS '\(query)'")
+    }
+    let query = "SELECT f FROM (VALUES (1), (1)) v (n), f12(n) f"
+    #expect(session.lines("EXPLAIN " + query).contains { $0.contains("Function Scan") })
+    #expect(session.lines(query).dropFirst() == (body.contains("+") ? ["4096", "4096"] : ["1", "1"]))
+  }
+
   /// PostgreSQL goes on putting it in its own place until its stack ends.
   @Test func aFunctionThatReadsItselfIsCalled() throws {
     let sql = try TestSQL()
