@@ -15,17 +15,27 @@ import Testing
 
   /// A transaction that is open at the leader when that is removed commits there; the session goes on at the next leader.
   @Test func theLeaderHandsOverBeforeItIsRemoved() throws {
-    let cluster = try ServedCluster()
+    let cluster = try ServedCluster { _, _ in ["--transfer-timeout", "30"] }
     defer { cluster.stop() }
     #expect(try cluster.awaitReady())
     #expect(try cluster.ask(1, ["CREATE TABLE t (k int PRIMARY KEY)"]).status == 0)
     let leader = try #require(cluster.leader())
     let other = leader % 3 + 1
+    // The transaction stays open until the removal has been asked for, however slow the machine is, and then for longer
+    // than the leader looks for dead peers before it hands over.
+    let awaitRemoval = """
+      DO $$ BEGIN
+        WHILE NOT EXISTS (SELECT FROM pg_stat_activity WHERE query LIKE '%synod_remove_node%' AND pid <> pg_backend_pid()) LOOP
+          PERFORM pg_sleep(0.02), pg_stat_clear_snapshot();
+        END LOOP;
+        PERFORM pg_sleep(2);
+      END $$
+      """
     let client = Process()
     client.executableURL = Synod.executable
     client.arguments = [
       "--mode", "list", "-noheader", try cluster.url(other), "BEGIN", "INSERT INTO t VALUES (1)",
-      "SELECT pg_sleep(0.7)", "COMMIT", "INSERT INTO t VALUES (2)", "SELECT count(*) FROM t",
+      awaitRemoval, "COMMIT", "INSERT INTO t VALUES (2)", "SELECT count(*) FROM t",
     ]
     let output = Pipe()
     client.standardOutput = output

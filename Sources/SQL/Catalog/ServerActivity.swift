@@ -280,6 +280,8 @@ extension FunctionRegistry {
       let dimensions = values.isEmpty ? [] : [(length: values.count, lowerBound: 1)]
       return try ArrayBuilder.make(values, element: .int4, dimensions: dimensions, c.arena)
     }
+    // Views of activity are read anew by each statement: there is nothing to clear, but programs that poll them call this.
+    define("pg_stat_clear_snapshot", [], .void, .volatile) { _, _ throws(SQLError) in .nothing }
     define("pg_postmaster_start_time", [], .timestamptz, .stable) { _, c throws(SQLError) in
       Value(try CatalogCall.context(c).server?.startTime ?? c.statementTime)
     }
