@@ -219,7 +219,8 @@ package final class ClusterMember: Sendable {
         _ = try database.sqlDatabase()
         return
       } catch {
-        guard error.sqlState == "57P03" || error.sqlState == "40001" else { throw error }
+        // 72000: the leader's checkpoint has replaced the state that was being read.
+        guard ["57P03", "40001", "72000"].contains(error.sqlState) else { throw error }
         if options.isCancelled() { throw ClusterError("stopped while waiting for a leader") }
         if !isTold { options.log("waiting for a leader: \(error.message)") }
         isTold = true
