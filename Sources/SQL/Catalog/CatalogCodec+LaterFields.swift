@@ -165,7 +165,12 @@ extension IndexDescriptor {
     self.method = method
     let classes = try r.list { r throws(SQLError) in try r.int() }
     guard classes.count == keys.count else { throw CatalogReader.damaged("the operator classes of index \(name)") }
-    for (place, number) in classes.enumerated() { keys[place].items = UInt8(exactly: number).flatMap(ItemClass.init) }
+    for (place, number) in classes.enumerated() where number != 0 {
+      guard let items = UInt8(exactly: number).flatMap(ItemClass.init) else {
+        throw CatalogReader.damaged("unknown operator class \(number) of index \(name)")
+      }
+      keys[place].items = items
+    }
     if method == .gist { exclusion = try r.list { r throws(SQLError) in try r.string() } }
   }
 }

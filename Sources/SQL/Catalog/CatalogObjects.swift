@@ -194,7 +194,7 @@ package struct IndexDescriptor: Hashable, Sendable {
   package var refusesDuplicates: Bool { isUnique && !deferrable }
 
   /// Whether it has an entry for each part of a row's values, rather than one a row: most GIN indexes, and of the others those
-  /// over words, pieces of text or one range.
+  /// over words, pieces of text, shapes or one range.
   package var hasItems: Bool { keys.contains { $0.items != nil } }
 }
 

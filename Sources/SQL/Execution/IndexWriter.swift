@@ -114,7 +114,7 @@ final class IndexWriter {
     for (place, key) in descriptor.keys.enumerated() {
       let value = try self.value(place, row, &context)
       guard !value.isNull, let parts = key.items else { continue }
-      for item in try parts.items(of: value) { items.append(prefix + [UInt8(place)] + item) }
+      for item in try parts.items(of: value, key.type.id) { items.append(prefix + [UInt8(place)] + item) }
     }
     return items
   }

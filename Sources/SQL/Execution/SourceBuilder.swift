@@ -26,6 +26,7 @@ struct SourceBuilder {
       }
       if plan.path.isKeyList { return unsafe try KeyListSource(state, plan, transaction: state.transaction) }
       if plan.path.isPoint { return unsafe try PointSource(state, plan, transaction: state.transaction) }
+      if plan.path.nearest != nil { return unsafe try NearestSource(state, plan, transaction: state.transaction) }
       if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
       if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }
       return unsafe try TableScanSource(state, plan, transaction: state.transaction)

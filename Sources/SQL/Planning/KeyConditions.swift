@@ -64,6 +64,7 @@ enum KeyConditions {
       switch type {
       case .int2, .int4: .int8
       case .varchar, .name: .text
+      case .cidr: .inet
       case .regclass, .regtype, .regproc, .regnamespace, .regrole: .oid
       default: type
       }

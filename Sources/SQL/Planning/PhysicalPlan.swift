@@ -48,13 +48,24 @@ package struct RangeBound: Sendable {
   package var further: [TypedExpression] = []
 }
 
-/// `column symbol query`, for a GIN index.
+/// `column symbol query`, for an index that finds rows by items.
 package struct ItemCondition: Sendable {
   /// The place among the index's keys.
   package var place: Int
   package var parts: ItemClass
+  /// The type of that key.
+  package var column: TypeID
   package var symbol: String
   package var query: TypedExpression
+}
+
+/// Rows by their distance from a value, the nearest first.
+package struct NearestOrder: Sendable {
+  package var distance: TypedExpression
+  /// The same, as the index takes it.
+  package var item: ItemCondition
+  /// Rather than more rows than these, the table is read.
+  package var mostRows: Int
 }
 
 /// How a table is read.
@@ -70,6 +81,7 @@ package struct AccessPath: Sendable {
   package var upper: RangeBound?
   /// Conditions on the parts of an index's columns, which are all to hold.
   package var items: [ItemCondition] = []
+  package var nearest: NearestOrder?
   /// What the range in the column after the equal ones must overlap, in the index of an exclusion constraint.
   package var overlapped: TypedExpression?
   /// The rows' `ctid`, in the place of all other conditions.

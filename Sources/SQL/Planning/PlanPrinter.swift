@@ -257,6 +257,7 @@ struct PlanPrinter {
       if let condition = TypedExpression.conjunction(plan.path.conditions) {
         detail(depth, plan.path.identities == nil ? "Index Cond" : "TID Cond", printer.condition(condition))
       }
+      if let nearest = plan.path.nearest { detail(depth, "Order By", printer.condition(nearest.distance)) }
       if let filter = plan.entryFilter { detail(depth, "Index Filter", printer.condition(filter)) }
       if let filter = plan.filter { detail(depth, "Filter", printer.condition(filter)) }
     case .gate(_, let condition): detail(depth, "One-Time Filter", printer.condition(condition))

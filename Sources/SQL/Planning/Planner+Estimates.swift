@@ -79,7 +79,7 @@ extension Planner {
     case .quantified: return 0.05
     case .call(let function, _):
       if case .like? = function.intrinsic { return 0.05 }
-      if function.symbol == "&&" || function.symbol == "@>" || function.symbol == "<@" { return 0.01 }
+      if let symbol = function.symbol, ["&&", "@>", "<@", "<<=", ">>=", "~="].contains(symbol) { return 0.01 }
       return 0.33
     default: return 0.33
     }

@@ -1,25 +1,28 @@
+internal import Syntax
 internal import Values
 
-// GIN indexes: conditions on the parts of a column (`@@`, `@>`, `&&`, `= ANY (column)`, …). What the index finds is tested again,
-// so every condition stays a filter too.
+// Indexes that find rows by items: conditions on the parts of a column (`@@`, `@>`, `&&`, `= ANY (column)`, …), and the rows that
+// are nearest to a value. What the index finds is tested again, so every condition stays a filter too.
 
 extension Planner {
-  /// What a GIN index can do for the conditions; nil if it can do nothing.
+  /// What the index can do for the conditions; nil if it can do nothing.
   func itemPath(
     _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ own: SlotSet
-  ) -> (path: AccessPath, filter: TypedExpression?, cost: Double, weight: Double)? {
+  ) -> Candidate? {
     guard impliedParts(of: index, scan, conditions) != nil else { return nil }
-    var path = AccessPath(index: index)
+    var path = AccessPath(index: index.isPrimary ? nil : index)
     for condition in conditions {
       guard let item = itemCondition(condition, scan, index, own) else { continue }
       path.items.append(item)
       path.conditions.append(condition)
     }
     guard !path.items.isEmpty else { return nil }
-    let isKnown = path.items.allSatisfy { $0.parts == .spans && slots($0.query).isEmpty && !$0.query.hasParameter }
+    let isKnown = path.items.allSatisfy {
+      [.spans, .shapes, .nested].contains($0.parts) && slots($0.query).isEmpty && !$0.query.hasParameter
+    }
     let share = isKnown && rows(scan.table) >= Cost.leastRows ? fraction(path.conditions, of: scan) : 0.01
     func cost(_ total: Double) -> Double {
-      // A word or an element is in a few of all rows; how many ranges overlap one that is known, the sample tells.
+      // A word or an element is in a few of all rows; how many values meet one that is known, the sample tells.
       let matched = max(1, total * share)
       return Cost.seek * Double(path.items.count) + matched * (Cost.fetch + Cost.test * Double(conditions.count))
     }
@@ -27,37 +30,79 @@ extension Planner {
     return (path, TypedExpression.conjunction(conditions), cost(total), cost(max(total, Cost.leastRows)))
   }
 
+  /// The index's rows in the order of `key`; nil if that is no distance from a value that it knows.
+  func nearestPath(
+    _ scan: TableScan, _ index: IndexDescriptor, _ key: SortKey, _ conditions: [TypedExpression], _ own: SlotSet
+  ) -> Candidate? {
+    guard !key.descending, !key.nullsFirst, impliedParts(of: index, scan, conditions) != nil,
+      let item = items(key.expression, scan, index, own).first(where: { $0.parts.measures($0.symbol, $0.query.type.id) }
+      )
+    else { return nil }
+    let total = rows(scan.table)
+    var path = AccessPath(index: index)
+    path.nearest = NearestOrder(distance: key.expression, item: item, mostRows: Int(max(total / 10, Cost.leastRows)))
+    // Some rows are fetched for each that is given.
+    func cost(_ total: Double) -> Double { 8 * Cost.seek + total * 3 * Cost.fetch }
+    return (path, TypedExpression.conjunction(conditions), cost(total), cost(total))
+  }
+
   private func itemCondition(
     _ condition: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: SlotSet
   ) -> ItemCondition? {
-    for (subject, symbol, query) in condition.itemComparisons
+    items(condition, scan, index, own).first { item in
+      guard item.parts.serves(item.symbol, item.query.type.id) else { return false }
+      guard let known = item.query.constantValue else { return true }
+      let arena = Arena(initialBytes: 64)
+      defer { withExtendedLifetime(arena) {} }
+      // The whole table would be read, where another index may help.
+      if case .anything? = try? item.need(known.value(in: arena), setting: { _ in nil }) { return false }
+      return true
+    }
+  }
+
+  /// The ways to read an operator's call as one of a column of the index and a value.
+  private func items(
+    _ call: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: SlotSet
+  ) -> [ItemCondition] {
+    var found: [ItemCondition] = []
+    for (subject, symbol, query) in call.itemComparisons
     where slots(query).isDisjoint(with: own) && !query.callsVolatile {
       for (place, key) in index.keys.enumerated() {
-        guard let parts = key.items, parts.serves(symbol), isSubject(subject, key, scan) else { continue }
-        // The whole table would be read, where another index may help.
-        if let known = query.constantValue, case let arena = Arena(initialBytes: 64),
-          case .anything? = withExtendedLifetime(
-            arena, { try? parts.need(symbol, known.value(in: arena), query.type.id) })
-        {
-          continue
-        }
-        return ItemCondition(place: place, parts: parts, symbol: symbol, query: query)
+        guard let parts = key.items ?? (place == 0 && index.beginsNested ? .nested : nil), isSubject(subject, key, scan)
+        else { continue }
+        found.append(ItemCondition(place: place, parts: parts, column: key.type.id, symbol: symbol, query: query))
       }
     }
-    return nil
+    return found
+  }
+}
+
+extension ItemCondition {
+  /// What a row must have, where the query has this value.
+  func need(_ value: Value, setting: (String) -> String?) throws(SQLError) -> ItemNeed {
+    try parts.need(column, symbol, value, query.type.id, setting: setting)
+  }
+}
+
+extension IndexDescriptor {
+  /// Whether its keys begin with networks or paths, in their order.
+  var beginsNested: Bool {
+    keys.first.map { ItemClass.isNested($0.type) && $0.items == nil && !$0.descending } ?? false
   }
 }
 
 extension TypedExpression {
+  private static let flippedSymbols = [
+    "@@": "@@", "@@@": "@@@", "&&": "&&", "@>": "<@", "<@": "@>", "=": "=", "~=": "~=", "%": "%", "<%": "%>",
+    "<<%": "%>>", "<<": ">>", ">>": "<<", "<<=": ">>=", ">>=": "<<=", "<->": "<->", "<<->": "<->>", "<<<->": "<->>>",
+  ]
+
   /// The ways to read the condition as one on the parts of a value.
   fileprivate var itemComparisons: [(subject: TypedExpression, symbol: String, query: TypedExpression)] {
     switch node {
     case .call(let function, let operands) where operands.count == 2:
       guard let symbol = function.symbol else { return [] }
-      let flipped = [
-        "@@": "@@", "@@@": "@@@", "&&": "&&", "@>": "<@", "<@": "@>", "=": "=", "%": "%", "<%": "%>", "<<%": "%>>",
-      ][
-        symbol]
+      let flipped = operands[0].type.id == .lquery ? symbol : Self.flippedSymbols[symbol]
       return [(operands[0], symbol, operands[1])] + (flipped.map { [(operands[1], $0, operands[0])] } ?? [])
     case .quantified(let value, let array, let function, false) where function.symbol == "=":
       // Only where the value is one of the elements' own type do both make the same item.

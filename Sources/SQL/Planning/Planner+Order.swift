@@ -17,8 +17,9 @@ extension Planner {
 
   /// As much of `wanted` as the path's rows are in the order of, and then the path's other keys.
   func order(of scan: TableScan, _ path: AccessPath, wanted: [SortKey]) -> [SortKey] {
+    if let nearest = path.nearest { return path.reverse ? [] : [SortKey(nearest.distance)] }
     // Items come in their own order, and each row once.
-    if path.index?.hasItems == true || path.isPoint && wanted.isEmpty { return [] }
+    if !path.items.isEmpty || path.isPoint && wanted.isEmpty { return [] }
     let keys = OrderedKeys(self, scan, path)
     var order: [SortKey] = []
     var next = 0

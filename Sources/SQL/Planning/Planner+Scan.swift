@@ -42,7 +42,7 @@ extension Planner {
     let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
     return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
-      if index?.hasItems == true { return true }
+      if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.beginsNested == true { return true }
       var path = AccessPath(index: index)
       _ = addBounds((index ?? scan.table.primaryIndex)?.keys ?? [], scan, conditions, keys, to: &path)
       return path.hasBounds
@@ -68,6 +68,13 @@ extension Planner {
     let indexes = scan.table.secondaryIndexes
     for place in indexes.indices where mayHelp(indexes[place], scan, keys, wanted.first) {
       if let found = path(scan, indexes[place], conditions, keys, needed, own) { paths.append(found) }
+    }
+    for index in scan.table.indexes where index.hasItems || index.beginsNested {
+      if let found = itemPath(scan, index, conditions, own) {
+        paths.append(found)
+      } else if limit != nil, let key = wanted.first, let found = nearestPath(scan, index, key, conditions, own) {
+        paths.append(found)
+      }
     }
     let isOne = paths.contains { $0.path.isPoint }
     let resulting = isOne ? min(total, 1) : max(total * fraction(conditions, of: scan), total < 1 ? total : 0.001)
@@ -100,6 +107,7 @@ extension Planner {
       }
     }
     var chosen = paths.remove(at: best!.place)
+    let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
     chosen.path.reverse = best!.reverse
     return PlanNode(
       .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting, cost: chosen.cost,
@@ -119,7 +127,8 @@ extension Planner {
   /// Whether an index is worth an estimate. One that neither bounds nor orders the rows is slower to read than the table.
   private func mayHelp(_ index: IndexDescriptor, _ scan: TableScan, _ keys: [KeyCondition], _ wanted: SortKey?) -> Bool
   {
-    guard index.predicate == nil, !index.hasItems, let column = index.keys.first?.column else { return true }
+    guard !index.hasItems else { return false }
+    guard index.predicate == nil, let column = index.keys.first?.column else { return true }
     let slot = scan.base + column - 1
     return wanted?.expression.columnSlot == slot || keys.contains { $0.subject.withoutRelabel.columnSlot == slot }
   }
@@ -140,9 +149,9 @@ extension Planner {
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
   /// and nothing before policies.
   private func isOfEntry(_ condition: TypedExpression, _ scan: TableScan, _ path: AccessPath) -> Bool {
-    guard let index = path.index, !index.hasItems, !path.isIndexOnly, !path.isPoint, scan.guards.isEmpty else {
-      return false
-    }
+    guard let index = path.index, !index.hasItems, path.items.isEmpty, !path.isIndexOnly, !path.isPoint,
+      scan.guards.isEmpty
+    else { return false }
     return !condition.contains { !$0.isLeakproofStep }
       && isCovered(slots(condition).intersection(SlotSet(scan.columnSlots)), index, scan)
   }
@@ -159,7 +168,6 @@ extension Planner {
     _ scan: TableScan, _ index: IndexDescriptor?, _ conditions: [TypedExpression], _ keys: [KeyCondition],
     _ needed: SlotSet, _ own: SlotSet
   ) -> Candidate? {
-    if let index, index.hasItems { return itemPath(scan, index, conditions, own) }
     let table = scan.table
     guard let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index)

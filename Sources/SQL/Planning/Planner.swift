@@ -447,10 +447,11 @@ final class Planner {
 }
 
 extension TypedExpression {
-  /// The expression under casts that change nothing.
+  /// The expression under casts that change neither a value nor how it compares, as those to citext and char(n) do.
   var withoutRelabel: TypedExpression {
     switch node {
-    case .cast(let inner, .relabel), .collate(let inner, _): inner.withoutRelabel
+    case .cast(let inner, .relabel) where ValueOrder(inner.type.id) == ValueOrder(type.id): inner.withoutRelabel
+    case .collate(let inner, _): inner.withoutRelabel
     default: self
     }
   }

@@ -48,7 +48,7 @@ extension ScalarFunction {
   func comparison(_ left: TypeID, _ right: TypeID) -> Intrinsic.Comparison? {
     if case .compare(let comparison, _)? = intrinsic { return comparison }
     // char(n), citext, intervals, arrays and ranges have no instruction of their own. Rows may hold nulls.
-    guard left == right, left != .record, ValueOrder(left) != nil else { return nil }
+    guard KeyConditions.isCompatible(left, with: right), left != .record, ValueOrder(left) != nil else { return nil }
     return symbol.flatMap(Intrinsic.Comparison.init(symbol:))
   }
 }

@@ -3,22 +3,15 @@ internal import Syntax
 // Operators and functions of the plane. What a shape is beside another one is said in the files of the shapes.
 
 extension Arguments {
-  fileprivate func point(_ index: Int) -> Point { Geometry.points(self[index].bytes)[0] }
-  fileprivate func segment(_ index: Int) -> Segment {
-    let points = Geometry.points(self[index].bytes)
-    return Segment(points[0], points[1])
-  }
-  fileprivate func box(_ index: Int) -> Box {
-    let points = Geometry.points(self[index].bytes)
-    return Box(points[0], points[1])
-  }
+  fileprivate func point(_ index: Int) -> Point { Geometry.point(self[index].bytes, 0) }
+  fileprivate func segment(_ index: Int) -> Segment { Segment(point(index), Geometry.point(self[index].bytes, 1)) }
+  fileprivate func box(_ index: Int) -> Box { Box(point(index), Geometry.point(self[index].bytes, 1)) }
   fileprivate func line(_ index: Int) -> Line {
     let numbers = Geometry.numbers(self[index].bytes)
     return Line(a: numbers[0], b: numbers[1], c: numbers[2])
   }
   fileprivate func circle(_ index: Int) -> Circle {
-    let numbers = Geometry.numbers(self[index].bytes)
-    return Circle(center: Point(x: numbers[0], y: numbers[1]), radius: numbers[2])
+    Circle(center: point(index), radius: Geometry.number(self[index].bytes, 2))
   }
   fileprivate func polygon(_ index: Int) -> Polygon { Polygon(points: Geometry.points(self[index].bytes)) }
   fileprivate func path(_ index: Int) -> Polygon {

@@ -5,13 +5,14 @@ internal import Syntax
 enum Geometry {
   // MARK: Values
 
-  static func numbers(_ bytes: Bytes) -> [Double] {
-    stride(from: 0, to: bytes.count - 7, by: 8).map { Double(bitPattern: bytes.load($0, as: UInt64.self)) }
+  static func number(_ bytes: Bytes, _ place: Int) -> Double {
+    Double(bitPattern: bytes[8 * place..<8 * place + 8].load(0, as: UInt64.self))
   }
-  static func points(_ bytes: Bytes) -> [Point] {
-    let numbers = numbers(bytes)
-    return stride(from: 0, to: numbers.count - 1, by: 2).map { Point(x: numbers[$0], y: numbers[$0 + 1]) }
+  static func point(_ bytes: Bytes, _ place: Int) -> Point {
+    Point(x: number(bytes, 2 * place), y: number(bytes, 2 * place + 1))
   }
+  static func numbers(_ bytes: Bytes) -> [Double] { (0..<bytes.count / 8).map { number(bytes, $0) } }
+  static func points(_ bytes: Bytes) -> [Point] { (0..<bytes.count / 16).map { point(bytes, $0) } }
   static func value(_ numbers: [Double], _ arena: Arena, isClosed: Bool? = nil) -> Value {
     var buffer = ByteBuffer(capacity: 8 * numbers.count + 1)
     if let isClosed { buffer.append(isClosed ? 1 as UInt8 : 0) }

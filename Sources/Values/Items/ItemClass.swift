@@ -25,6 +25,10 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   case scalars
   /// Ranges, in a GiST or SP-GiST index of one column: SpanItems.swift.
   case spans
+  /// Points and their kin, in any index that takes them: ShapeItems.swift.
+  case shapes
+  /// The first column of an ordinary index, where it has networks or paths: NestedKeys.swift. No index is declared with it.
+  case nested
 
   /// PostgreSQL's name.
   package var name: String {
@@ -35,7 +39,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     case .paths: "jsonb_path_ops"
     case .trigrams: "gin_trgm_ops"
     case .pairs: "gin_hstore_ops"
-    case .scalars, .spans: ""
+    case .scalars, .spans, .shapes, .nested: ""
     }
   }
 
@@ -52,6 +56,11 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   /// Whether values of the type can be `spans`.
   package static func hasSpans(_ type: SQLType) -> Bool { SpanItems.takes(type.id) }
 
+  /// Whether they can be `shapes`.
+  package static func hasShapes(_ type: SQLType) -> Bool { ShapeItems.takes(type.id) }
+  /// Whether they are `nested`.
+  package static func isNested(_ type: SQLType) -> Bool { NestedKeys.takes(type.id) }
+
   /// The class that is named for a type; nil if there is none.
   package static func named(_ name: String, for type: SQLType) -> ItemClass? {
     if name == ItemClass.trigrams.name { return type.id == .text || type.id == .varchar ? .trigrams : nil }
@@ -60,19 +69,30 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   }
 
   /// The operators, with the column on the left, that an index of this class helps. `= ANY` has the column on the right.
-  package func serves(_ symbol: String) -> Bool {
+  package func serves(_ symbol: String, _ query: TypeID) -> Bool {
     switch self {
     case .lexemes: symbol == "@@" || symbol == "@@@"
     case .elements: ["@>", "<@", "&&", "=", "= ANY"].contains(symbol)
     case .members: ["@>", "?", "?|", "?&", "@?", "@@"].contains(symbol)
     case .paths: ["@>", "@?", "@@"].contains(symbol)
-    case .trigrams: ["%", "%>", "%>>", "~~", "~~*", "="].contains(symbol)
+    case .trigrams: ["%", "%>", "%>>", "~~", "~~*", "~", "~*", "="].contains(symbol)
     case .pairs: ["@>", "?", "?|", "?&"].contains(symbol)
     case .spans: ["&&", "@>", "<@", "="].contains(symbol)
+    case .shapes: ["&&", "@>", "<@", "~="].contains(symbol) && ShapeItems.takes(query)
+    case .nested: NestedKeys.serves(symbol, query)
     case .scalars: false
     }
   }
+
+  /// Whether `column symbol query` is a distance by which the nearest rows are found: see `Surroundings`.
+  package func measures(_ symbol: String, _ query: TypeID) -> Bool {
+    self == .shapes
+      ? symbol == "<->" && query == .point : self == .trigrams && ["<->", "<->>", "<->>>"].contains(symbol)
+  }
 }
+
+/// Keys from the first on and before the last.
+package typealias ItemInterval = (first: [UInt8], last: [UInt8])
 
 /// What items a row must have.
 package enum ItemNeed: Sendable {
@@ -84,7 +104,10 @@ package enum ItemNeed: Sendable {
   /// Any item from the first on and before the second.
   case range([UInt8], [UInt8])
   /// Any item of such intervals, which are in order; most of them are empty.
-  case ranges([(first: [UInt8], last: [UInt8])])
+  case ranges([ItemInterval])
+  /// So many of the items at least.
+  case some(Int, of: [[UInt8]])
+  case shapes(ShapeSearch)
   indirect case all([ItemNeed])
   indirect case any([ItemNeed])
 
@@ -149,7 +172,7 @@ extension ItemClass {
   /// The items of a value that is not null, each once and in order.
   ///
   /// - Throws: where the value is damaged, or the statement is to end.
-  package func items(of value: Value) throws(SQLError) -> [[UInt8]] {
+  package func items(of value: Value, _ type: TypeID) throws(SQLError) -> [[UInt8]] {
     var items: [[UInt8]] = []
     switch self {
     case .lexemes:
@@ -166,7 +189,8 @@ extension ItemClass {
     case .pairs:
       for pair in try TextPairs(value).list { items += [ItemClass.name(pair.name), ItemClass.item(pair)] }
     case .spans: items = try SpanItems.items(of: value)
-    case .scalars: return []
+    case .shapes: return [ShapeItems.item(of: value, type)]
+    case .scalars, .nested: return []
     }
     try Interruption.sort(&items) { $0.lexicographicallyPrecedes($1) }
     var last: [UInt8]?
@@ -233,14 +257,20 @@ extension ItemClass {
   // MARK: Conditions
 
   /// What a row must have for `column symbol query`.
-  package func need(_ symbol: String, _ query: Value, _ type: TypeID) throws(SQLError) -> ItemNeed {
+  ///
+  /// - Parameter setting: the session's value of a setting.
+  package func need(
+    _ column: TypeID, _ symbol: String, _ query: Value, _ type: TypeID, setting: (String) -> String?
+  ) throws(SQLError) -> ItemNeed {
     if query.isNull { return .nothing }
     switch (self, symbol) {
     case (.lexemes, _): return try ItemClass.need(of: try SearchQuery(query))
     case (.elements, "= ANY"): return .item(ItemClass.element(query, type))
     case (.elements, _): return try elements(symbol, try ArrayView(query.bytes))
     case (.spans, _): return try SpanItems.need(symbol, query, type)
-    case (.trigrams, _): return try ItemClass.trigrams(symbol, query.bytes)
+    case (.trigrams, _): return try TrigramItems.need(symbol, query.bytes, setting)
+    case (.shapes, _): return ShapeItems.need(near: ShapeItems.bounds(query, type), column: column)
+    case (.nested, _): return try NestedKeys.need(symbol, query, type)
     case (.pairs, "@>"): return .all(of: try TextPairs(query).list.map { .item(ItemClass.item($0)) })
     case (.pairs, "?"): return .item(ItemClass.name(query.bytes))
     case (.pairs, _):
@@ -254,7 +284,7 @@ extension ItemClass {
     case (_, "?|"), (_, "?&"):
       let keys = try JSONFunctions.keys(query).compactMap { $0 }.map { ItemNeed.item(ItemClass.text(1, $0)) }
       return symbol == "?|" ? .any(of: keys) : .all(of: keys)
-    default: return .all(of: try items(of: query).map { .item($0) })
+    default: return .all(of: try items(of: query, type).map { .item($0) })
     }
   }
 
@@ -269,15 +299,6 @@ extension ItemClass {
       buffer.append(0 as UInt8)
     }
     return bounded(buffer)
-  }
-
-  private static func trigrams(_ symbol: String, _ query: Bytes) throws(SQLError) -> ItemNeed {
-    switch symbol {
-    case "~~", "~~*": return .all(of: Trigrams.needed(by: query).map { .item($0.bytes) })
-    case "=": return .all(of: try Trigrams(query).distinct.map { .item($0.bytes) })
-    // How many must be there, the condition itself tells.
-    default: return .any(of: try Trigrams(query).distinct.map { .item($0.bytes) })
-    }
   }
 
   private func elements(_ symbol: String, _ query: ArrayView) throws(SQLError) -> ItemNeed {

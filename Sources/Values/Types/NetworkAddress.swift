@@ -52,12 +52,19 @@ struct NetworkAddress: Equatable {
   }
 
   func value(_ arena: Arena) -> Value {
-    var bytes: [UInt8] = [isV6 ? 6 : 4]
-    bytes.reserveCapacity(34)
-    append(network, to: &bytes)
-    bytes.append(UInt8(bits))
+    var bytes = beginning(network, bits)
     append(address, to: &bytes)
     return Value(arena.copy(bytes))
+  }
+
+  /// What the values of this family begin with that have a network and a length of prefix.
+  func beginning(_ network: UInt128, _ bits: Int) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(34)
+    bytes.append(isV6 ? 6 : 4)
+    append(network, to: &bytes)
+    bytes.append(UInt8(bits))
+    return bytes
   }
 
   private func append(_ number: UInt128, to bytes: inout [UInt8]) {

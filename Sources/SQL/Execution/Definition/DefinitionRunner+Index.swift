@@ -27,7 +27,7 @@ extension DefinitionRunner {
     } else if method == .gist || method == .spgist, keys.count == 1, ItemClass.hasSpans(keys[0].type) {
       keys[0].items = .spans
     } else if !keys.allSatisfy({ KeyColumn($0.type).isOrderable }) {
-      for place in keys.indices { keys[place].items = .scalars }
+      for place in keys.indices { keys[place].items = ItemClass.hasShapes(keys[place].type) ? .shapes : .scalars }
     }
     guard keys.count <= 32 else { throw SQLError(.tooManyColumns, "cannot use more than 32 columns in an index") }
     let included = try included(create.including, table)
@@ -200,6 +200,10 @@ extension DefinitionRunner {
       try lockForChange(table)
       var fresh = index
       fresh.storage = try newID()
+      // Earlier releases made no entries for shapes.
+      for (place, key) in fresh.keys.enumerated() where key.items == .scalars && ItemClass.hasShapes(key.type) {
+        fresh.keys[place].items = .shapes
+      }
       let record = table.record
       try apply { changes in
         changes.put(.table(record))

@@ -2,8 +2,7 @@ internal import Syntax
 internal import Values
 
 extension IndexMethod {
-  /// Whether an index of this kind may be declared on values that have no order. Of points and their kin it has no entries, and
-  /// serves nothing.
+  /// Whether an index of this kind may be declared on values that have no order.
   func takes(_ type: TypeID) -> Bool {
     switch self {
     case .gin: true
@@ -90,6 +89,7 @@ extension ItemClass {
   /// The class for a column that has got another type: the same where it takes that; nil if there is none.
   func kept(for type: SQLType, _ method: IndexMethod) -> ItemClass? {
     if self == .spans { return ItemClass.hasSpans(type) ? .spans : nil }
+    if self == .shapes { return ItemClass.hasShapes(type) ? .shapes : ItemClass.scalars.kept(for: type, method) }
     let isPlain = KeyColumn(type).isOrderable || method != .gin && method.takes(type.id)
     return ItemClass.named(name, for: type) ?? ItemClass.usual(for: type)
       ?? (self == .scalars && isPlain ? .scalars : nil)

@@ -1,11 +1,12 @@
 internal import Syntax
 
-// pg_trgm: texts that are alike, and GIN indexes for LIKE and for them (gin_trgm_ops; see Items/ItemClass.swift).
+// pg_trgm: texts that are alike, and GIN indexes for LIKE and for them (gin_trgm_ops; see Items/TrigramItems.swift).
 
 extension Extension {
   static let trigrams = Extension(
     name: "pg_trgm", version: "1.6", comment: "text similarity measurement and index searching based on trigrams",
-    functions: Measure.allCases.flatMap(functions) + [shown] + limits, operators: Measure.allCases.flatMap(operators))
+    functions: TrigramMeasure.allCases.flatMap(functions) + [shown] + limits,
+    operators: TrigramMeasure.allCases.flatMap(operators))
 
   private static let shown = ScalarFunction("show_trgm", [.text], returns: TypeID.text.info.array!) {
     (a, c) throws(SQLError) in
@@ -15,54 +16,21 @@ extension Extension {
 
   private static let limits: [ScalarFunction] = [
     ScalarFunction("show_limit", [], returns: .float4, .stable) { (_, c) throws(SQLError) in
-      Value(Double(Float(Measure.similarity.threshold(c))))
+      Value(Double(Float(TrigramMeasure.similarity.threshold(c))))
     },
     ScalarFunction("set_limit", [.float4], returns: .float4, .volatile) { (a, c) throws(SQLError) in
       let limit = a[0].double
       guard (0...1).contains(limit) else {
         throw SQLError(
           .invalidParameterValue,
-          "\(limit) is outside the valid range for parameter \"\(Measure.similarity.setting)\" (0 .. 1)")
+          "\(limit) is outside the valid range for parameter \"\(TrigramMeasure.similarity.setting)\" (0 .. 1)")
       }
-      try unsafe c.host?.set(Measure.similarity.setting, to: "\(Float(limit))")
+      try unsafe c.host?.set(TrigramMeasure.similarity.setting, to: "\(Float(limit))")
       return a[0]
     },
   ]
 
-  /// How two texts are compared.
-  fileprivate enum Measure: CaseIterable {
-    case similarity, word, strictWord
-
-    var name: String {
-      switch self {
-      case .similarity: "similarity"
-      case .word: "word_similarity"
-      case .strictWord: "strict_word_similarity"
-      }
-    }
-    var setting: String { "pg_trgm.\(name)_threshold" }
-
-    /// What two texts must reach to be alike.
-    func threshold(_ context: EvaluationContext) -> Double {
-      let usual =
-        switch self {
-        case .similarity: 0.3
-        case .word: 0.6
-        case .strictWord: 0.5
-        }
-      return unsafe context.host?.setting(setting).flatMap(Double.init) ?? usual
-    }
-
-    func callAsFunction(_ a: Value, _ b: Value) throws(SQLError) -> Float {
-      switch self {
-      case .similarity: try Trigrams.similarity(a.bytes, b.bytes)
-      case .word: try Trigrams.wordSimilarity(a.bytes, in: b.bytes, isStrict: false)
-      case .strictWord: try Trigrams.wordSimilarity(a.bytes, in: b.bytes, isStrict: true)
-      }
-    }
-  }
-
-  private static func functions(_ measure: Measure) -> [ScalarFunction] {
+  private static func functions(_ measure: TrigramMeasure) -> [ScalarFunction] {
     func distance(_ name: String, _ order: @escaping @Sendable (Arguments) -> (Value, Value)) -> ScalarFunction {
       ScalarFunction(name, [.text, .text], returns: .float4) { (a, _) throws(SQLError) in
         let (one, other) = order(a)
@@ -88,7 +56,7 @@ extension Extension {
     ]
   }
 
-  private static func operators(_ measure: Measure) -> [Extension.Symbol] {
+  private static func operators(_ measure: TrigramMeasure) -> [Extension.Symbol] {
     func symbol(_ text: String, _ function: String, _ commutator: String) -> Extension.Symbol {
       Extension.Symbol(text, .text, .text, function, commutator: commutator)
     }
@@ -106,6 +74,46 @@ extension Extension {
         symbol("<<<->", "strict_word_similarity_dist_op", "<->>>"),
         symbol("<->>>", "strict_word_similarity_dist_commutator_op", "<<<->"),
       ]
+    }
+  }
+}
+
+/// How two texts are compared.
+enum TrigramMeasure: CaseIterable {
+  case similarity, word, strictWord
+
+  var name: String {
+    switch self {
+    case .similarity: "similarity"
+    case .word: "word_similarity"
+    case .strictWord: "strict_word_similarity"
+    }
+  }
+  var setting: String {
+    switch self {
+    case .similarity: "pg_trgm.similarity_threshold"
+    case .word: "pg_trgm.word_similarity_threshold"
+    case .strictWord: "pg_trgm.strict_word_similarity_threshold"
+    }
+  }
+
+  /// What two texts must reach to be alike.
+  func threshold(_ context: EvaluationContext) -> Double { threshold { unsafe context.host?.setting($0) } }
+  func threshold(_ value: (String) -> String?) -> Double {
+    let usual =
+      switch self {
+      case .similarity: 0.3
+      case .word: 0.6
+      case .strictWord: 0.5
+      }
+    return value(setting).flatMap(Double.init) ?? usual
+  }
+
+  func callAsFunction(_ a: Value, _ b: Value) throws(SQLError) -> Float {
+    switch self {
+    case .similarity: try Trigrams.similarity(a.bytes, b.bytes)
+    case .word: try Trigrams.wordSimilarity(a.bytes, in: b.bytes, isStrict: false)
+    case .strictWord: try Trigrams.wordSimilarity(a.bytes, in: b.bytes, isStrict: true)
     }
   }
 }

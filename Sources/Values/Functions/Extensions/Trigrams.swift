@@ -15,22 +15,20 @@ struct Trigram: Hashable, Comparable {
   /// Three bytes. PostgreSQL orders them as signed numbers, hence each has its highest bit turned.
   private let order: UInt32
 
-  /// Characters of one byte each are their own; of longer ones the beginning of a checksum is kept.
-  init(_ bytes: ArraySlice<UInt8>) {
-    var value: UInt32
-    if bytes.count == 3 {
-      value = bytes.reduce(0) { $0 << 8 | UInt32($1) }
-    } else {
-      let sum = Trigram.checksum(bytes)
-      value = (sum & 0xff) << 16 | sum & 0xff00 | sum >> 16 & 0xff
+  /// Of characters as `Trigrams` packs them. Those of one byte each are their own; of longer ones the beginning of a checksum
+  /// is kept.
+  fileprivate init(_ first: UInt32, _ second: UInt32, _ third: UInt32) {
+    guard first | second | third >= 0x80 else {
+      order = (first << 16 | second << 8 | third) ^ 0x80_8080
+      return
     }
-    value ^= 0x80_8080
-    order = value
+    let sum = ~Trigram.checksum(Trigram.checksum(Trigram.checksum(.max, first), second), third)
+    order = ((sum & 0xff) << 16 | sum & 0xff00 | sum >> 16 & 0xff) ^ 0x80_8080
   }
 
   private var value: UInt32 { order ^ 0x80_8080 }
   /// The bytes in their order: an item of a GIN index.
-  var bytes: [UInt8] { [16, 8, 0].map { UInt8(truncatingIfNeeded: value >> $0) } }
+  var bytes: [UInt8] { [UInt8(value >> 16), UInt8(value >> 8 & 0xff), UInt8(value & 0xff)] }
 
   /// As show_trgm prints it: what is not plain text is a number.
   var text: String {
@@ -47,8 +45,10 @@ struct Trigram: Hashable, Comparable {
   }
 
   /// PostgreSQL's oldest checksum: that of zlib with its table read from the other end.
-  private static func checksum(_ bytes: ArraySlice<UInt8>) -> UInt32 {
-    ~bytes.reduce(UInt32.max) { sum, byte in table[Int(UInt8(truncatingIfNeeded: sum >> 24) ^ byte)] ^ sum << 8 }
+  private static func checksum(_ sum: UInt32, _ character: UInt32) -> UInt32 {
+    stride(from: 24 - character.leadingZeroBitCount / 8 * 8, through: 0, by: -8).reduce(sum) { sum, shift in
+      table[Int((sum >> 24 ^ character >> shift) & 0xff)] ^ sum << 8
+    }
   }
 }
 
@@ -62,57 +62,60 @@ struct Trigrams {
   init(_ text: Bytes) throws(SQLError) {
     try StatementMemory.require(text.count * 8)
     var meter = StopMeter()
-    for word in Trigrams.split(text.string) where word.isWord {
-      try meter.spend(8 * word.characters.count)
-      let start = all.count
-      all += Trigrams.trigrams([[0x20], [0x20]] + word.characters + [[0x20]])
-      words.append(start..<all.count)
+    try read(text, begins: true, ends: true) { (count) throws(SQLError) in try meter.spend(8 * count) }
+  }
+
+  /// Of a piece of a text: unless the text `begins` or `ends` with it, a word at that end may go on.
+  init(piece: Bytes, begins: Bool, ends: Bool) { read(piece, begins: begins, ends: ends) { _ in } }
+
+  private mutating func read<Failure>(
+    _ text: Bytes, begins: Bool, ends: Bool, _ spend: (Int) throws(Failure) -> Void
+  ) throws(Failure) {
+    let blank: UInt32 = 0x20
+    all.reserveCapacity(text.count + 1)
+    // The two characters before; 0 for one that is not known.
+    var (first, second) = begins ? (blank, blank) : (0, 0)
+    var (at, start, isInWord) = (0, 0, false)
+    while at < text.count || isInWord && ends {
+      if let character = at < text.count ? Trigrams.letter(text, &at) : nil {
+        if first != 0 { all.append(Trigram(first, second, character)) }
+        (first, second, isInWord) = (second, character, true)
+        continue
+      }
+      if isInWord {
+        if first != 0 { all.append(Trigram(first, second, blank)) }
+        words.append(start..<all.count)
+        try spend(all.count - start)
+      }
+      (first, second, start, isInWord) = (blank, blank, all.count, false)
     }
   }
 
   /// Each once, in their order.
   var distinct: [Trigram] {
-    var last: Trigram?
-    return all.sorted().filter { trigram in
-      defer { last = trigram }
-      return trigram != last
+    var (sorted, count) = (all.sorted(), 0)
+    for place in sorted.indices where count == 0 || sorted[place] != sorted[count - 1] {
+      sorted[count] = sorted[place]
+      count += 1
     }
+    sorted.removeLast(sorted.count - count)
+    return sorted
   }
 
-  fileprivate static func trigrams(_ characters: [[UInt8]]) -> [Trigram] {
-    guard characters.count >= 3 else { return [] }
-    return (2..<characters.count).map { Trigram(Array(characters[$0 - 2...$0].joined())[...]) }
-  }
-
-  /// A run of characters that are all letters and digits, or all others; in lower case, as UTF-8.
-  fileprivate struct Run {
-    let isWord: Bool
-    var characters: [[UInt8]]
-  }
-
-  fileprivate static func split(_ text: String) -> [Run] {
-    var runs: [Run] = []
-    for scalar in text.unicodeScalars {
-      let isWord = isWord(scalar)
-      if runs.last?.isWord != isWord { runs.append(Run(isWord: isWord, characters: [])) }
-      // What stands between words is not looked at.
-      if isWord { runs[runs.count - 1].characters.append(lower(scalar)) }
+  /// Takes a character. Of a letter or digit it gives the lower case, its bytes of UTF-8 as a big-endian number.
+  @inline(__always) private static func letter(_ text: Bytes, _ at: inout Int) -> UInt32? {
+    let byte = text[at]
+    if byte < 0x80 {
+      at += 1
+      return TextScan.isLetter(byte) || TextScan.isDigit(byte) ? UInt32(TextScan.lower(byte)) : nil
     }
-    return runs
-  }
-
-  private static func isWord(_ scalar: UnicodeScalar) -> Bool {
-    if scalar.isASCII {
-      let byte = UInt8(scalar.value)
-      return TextScan.isLetter(byte) || TextScan.isDigit(byte)
-    }
-    return scalar.properties.isAlphabetic || scalar.properties.numericType == .decimal
-  }
-
-  private static func lower(_ scalar: UnicodeScalar) -> [UInt8] {
-    if scalar.isASCII { return [TextScan.lower(UInt8(scalar.value))] }
+    let end = min(at + max(1, TextScan.characterLength(byte)), text.count)
+    defer { at = end }
+    guard let scalar = text[at..<end].string.unicodeScalars.first,
+      scalar.properties.isAlphabetic || scalar.properties.numericType == .decimal
+    else { return nil }
     let mapping = scalar.properties.lowercaseMapping.unicodeScalars
-    return Array(String(mapping.count == 1 ? mapping.first! : scalar).utf8)
+    return (mapping.count == 1 ? mapping.first! : scalar).utf8.reduce(0) { $0 << 8 | UInt32($1) }
   }
 }
 
@@ -124,8 +127,14 @@ extension Trigrams {
   static func similarity(_ a: Bytes, _ b: Bytes) throws(SQLError) -> Float {
     let (a, b) = (try Trigrams(a).distinct, try Trigrams(b).distinct)
     guard !a.isEmpty, !b.isEmpty else { return 0 }
-    let known = Set(a)
-    return share(b.count { known.contains($0) }, a.count, b.count)
+    var (i, j, common) = (0, 0, 0)
+    while i < a.count, j < b.count {
+      let (x, y) = (a[i], b[j])
+      if x == y { common += 1 }
+      if x <= y { i += 1 }
+      if x >= y { j += 1 }
+    }
+    return share(common, a.count, b.count)
   }
 
   /// - Parameter isStrict: whether stretches begin and end where words do.
@@ -134,7 +143,8 @@ extension Trigrams {
     let text = try Trigrams(text)
     var stretch = Stretch(text.all, wanted: wanted)
     var (best, meter) = (Float(0), StopMeter())
-    let (starts, ends) = (Set(text.words.map(\.lowerBound)), Set(text.words.map { $0.upperBound - 1 }))
+    let bounding = isStrict ? text.words : []
+    let (starts, ends) = (Set(bounding.map(\.lowerBound)), Set(bounding.map { $0.upperBound - 1 }))
     for place in text.all.indices {
       let isWanted = wanted.contains(text.all[place])
       // A stretch of letters begins with a trigram that is looked for.
@@ -184,36 +194,5 @@ extension Trigrams {
       (start, self.common) = (best.start, best.common)
       return best.share
     }
-  }
-}
-
-// MARK: Patterns
-
-extension Trigrams {
-  /// Trigrams that every text has which a LIKE pattern matches, whatever the case of its letters.
-  static func needed(by pattern: Bytes) -> [Trigram] {
-    var result: Set<Trigram> = []
-    // Pieces between wildcards; a word that stands beside one may go on there.
-    var pieces: [String.UnicodeScalarView] = [.init()]
-    var isEscaped = false
-    for scalar in pattern.string.unicodeScalars {
-      if !isEscaped, scalar == "\\" {
-        isEscaped = true
-      } else if !isEscaped, scalar == "%" || scalar == "_" {
-        pieces.append(.init())
-      } else {
-        pieces[pieces.count - 1].append(scalar)
-        isEscaped = false
-      }
-    }
-    for (place, piece) in pieces.enumerated() {
-      let runs = split(String(piece))
-      for (index, run) in runs.enumerated() where run.isWord {
-        let begins = index > 0 || place == 0
-        let ends = index < runs.count - 1 || place == pieces.count - 1
-        result.formUnion(trigrams((begins ? [[0x20], [0x20]] : []) + run.characters + (ends ? [[0x20]] : [])))
-      }
-    }
-    return result.sorted()
   }
 }

@@ -1,0 +1,221 @@
+internal import Storage
+internal import Syntax
+internal import Transactions
+internal import Values
+
+// Finding rows by their items.
+//
+// The entries of an item are the keys of its rows, in order: a list. Lists are joined and cut with each other before any row is
+// fetched. Of several that must all have a row the shortest is read first; one that is much longer than what is left by then is
+// not read, for the condition is tested on the rows anyway. How long a list is, is found by a look at its beginning, which does
+// not count as read: what the answer depends on are the lists that were read whole, and so those are remembered, and no more.
+
+/// Reads the lists of one index. The rows' keys last until it is reset.
+final class ItemLists {
+  private unowned let state: ExecutionState
+  private let table: ObjectID
+  /// The table's own storage where its primary key is searched.
+  private let index: ObjectID
+  private let keys = Arena(initialBytes: 4096)
+  private let batch = RowBatch()
+  private var transaction: Transaction
+
+  init(_ state: ExecutionState, _ plan: ScanPlan, _ transaction: Transaction) {
+    (self.state, self.transaction) = (state, transaction)
+    table = plan.scan.table.storage
+    index = plan.path.index?.storage ?? table
+  }
+
+  func reset(_ transaction: Transaction) {
+    self.transaction = transaction
+    keys.reset()
+  }
+
+  /// A need of the condition's column, as keys of the index.
+  func placed(_ need: ItemNeed, _ condition: ItemCondition) -> ItemNeed {
+    need.behind(KeySpace.prefix(index) + [condition.parts == .nested ? KeyCodec.present : UInt8(condition.place)])
+  }
+
+  /// The keys of the rows that a need leaves, in order and each once; nil for any row.
+  ///
+  /// - Parameter known: rows that all others are cut with afterwards.
+  func rows(_ need: ItemNeed, among known: [Bytes]?) throws(SQLError) -> [Bytes]? {
+    switch need {
+    case .anything: return nil
+    case .nothing: return []
+    case .item(let item): return try list(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
+    case .range(let first, let last): return ordered(try list(KeyRange(lower: first, upper: last)))
+    case .ranges(let ranges): return ordered(try lists(ranges))
+    case .some(let count, let items):
+      var all: [Bytes] = []
+      for item in items { all += try rows(.item(item), among: nil) ?? [] }
+      return ordered(all, least: count)
+    case .shapes(let search): return ordered(try shapes(search))
+    case .any(let parts):
+      var all: [Bytes] = []
+      for part in parts {
+        guard let rows = try rows(part, among: nil) else { return nil }
+        all += rows
+      }
+      return ordered(all)
+    case .all(let parts):
+      if parts.count == 1, known == nil { return try rows(parts[0], among: nil) }
+      var rows = known
+      let estimates = try parts.map { (part) throws(SQLError) in (part: part, length: try estimate(part)) }
+      for (part, length) in estimates.sorted(by: { $0.length < $1.length }) {
+        if let rows, length > 8 * rows.count { continue }
+        guard let more = try self.rows(part, among: rows) else { continue }
+        rows = rows.map { ItemLists.common($0, more) } ?? more
+        if rows?.isEmpty == true { break }
+      }
+      return rows
+    }
+  }
+
+  /// Those that are there `least` times or more, in order.
+  private func ordered(_ rows: [Bytes], least: Int = 1) -> [Bytes] {
+    let rows = rows.sorted { $0.compare($1) < 0 }
+    var (result, start) = ([Bytes](), 0)
+    for place in rows.indices where place + 1 == rows.count || !rows[place].equals(rows[place + 1]) {
+      if place + 1 - start >= least { result.append(rows[place]) }
+      start = place + 1
+    }
+    return result
+  }
+
+  private static func common(_ a: [Bytes], _ b: [Bytes]) -> [Bytes] {
+    var result: [Bytes] = []
+    var (i, j) = (0, 0)
+    while i < a.count, j < b.count {
+      let order = a[i].compare(b[j])
+      if order == 0 { result.append(a[i]) }
+      if order <= 0 { i += 1 }
+      if order >= 0 { j += 1 }
+    }
+    return result
+  }
+
+  /// The rows' keys of all entries in a range.
+  private func list(_ range: KeyRange, within area: ShapeSearch.Area? = nil) throws(SQLError) -> [Bytes] {
+    let cursor = try sqlErrors { () throws(TransactionError) in try transaction.cursor(range) }
+    defer { cursor.close() }
+    var rows: [Bytes] = []
+    while try take(cursor, within: area, into: &rows) {}
+    return rows
+  }
+
+  /// Adds the rows' keys of the cursor's next entries; false at its end.
+  func take(
+    _ cursor: TransactionCursor, within area: ShapeSearch.Area? = nil, into rows: inout [Bytes]
+  ) throws(SQLError) -> Bool {
+    try state.services.checkInterrupt()
+    let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: true) }
+    var rowKey = ByteBuffer(capacity: 64)
+    for place in 0..<count {
+      let key = unsafe Bytes(batch.key(place))
+      if area?.holds(key) == false { continue }
+      if index != table {
+        try IndexEntry.rowKey(unsafe Bytes(batch.value(place)), key: key, table: table, into: &rowKey)
+      }
+      rows.append(keys.copy(index == table ? key : rowKey.bytes))
+    }
+    if count > 0 { cursor.taken = count }
+    return count > 0
+  }
+
+  private func lists(_ ranges: [ItemInterval], within area: ShapeSearch.Area? = nil) throws(SQLError) -> [Bytes] {
+    var (rows, left) = ([Bytes](), ranges[...])
+    while let range = try nextInterval(&left) { rows += try list(range, within: area) }
+    return rows
+  }
+
+  private func shapes(_ search: ShapeSearch) throws(SQLError) -> [Bytes] {
+    var rows: [Bytes] = []
+    var levels = search.levels.map { (first: search.prefix + [$0], last: search.prefix + [$0 + 1]) }[...]
+    while let level = try nextInterval(&levels)?.lower.last {
+      let area = search.area(level)
+      rows += try lists(area.intervals, within: area)
+    }
+    return rows
+  }
+
+  /// Takes the next of many intervals that may have entries. A look at the next entry tells which are empty; only who must
+  /// remember that reads them all.
+  func nextInterval(_ left: inout ArraySlice<ItemInterval>) throws(SQLError) -> KeyRange? {
+    if transaction.isolation != .serializable, let first = left.first?.first, let end = left.last?.last {
+      let next = try entry(in: KeyRange(lower: first, upper: end))
+      left = left.drop { next?.lexicographicallyPrecedes($0.last) != true }
+    }
+    return left.popFirst().map { KeyRange(lower: $0.first, upper: $0.last) }
+  }
+
+  /// The first key of a range.
+  private func entry(in range: KeyRange) throws(SQLError) -> [UInt8]? {
+    try sqlErrors { () throws(TransactionError) in
+      let cursor = try transaction.cursor(range, isRemembered: false)
+      defer { cursor.close() }
+      return try cursor.next() ? unsafe Array(cursor.key) : nil
+    }
+  }
+
+  /// The most entries of a list that are counted.
+  private static let mostCounted = 1000
+
+  /// About how many rows a need leaves.
+  private func estimate(_ need: ItemNeed) throws(SQLError) -> Int {
+    switch need {
+    case .anything: return .max
+    case .nothing: return 0
+    case .item(let item): return try count(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
+    case .range(let first, let last): return try count(KeyRange(lower: first, upper: last))
+    case .ranges(let ranges):
+      return try estimate(.any(ranges.map { .range($0.first, $0.last) }))
+    case .some(let count, let items): return try estimate(.any(items.map { .item($0) })) / count
+    // Only shapes are searched beside shapes: all are read.
+    case .shapes: return 0
+    case .any(let parts):
+      var sum = 0
+      for part in parts {
+        let more = try estimate(part)
+        if more == .max { return .max }
+        sum += more
+      }
+      return sum
+    case .all(let parts):
+      var least = Int.max
+      for part in parts { least = min(least, try estimate(part)) }
+      return least
+    }
+  }
+
+  private func count(_ range: KeyRange) throws(SQLError) -> Int {
+    let cursor = try sqlErrors { () throws(TransactionError) in
+      try transaction.cursor(range, isRemembered: false)
+    }
+    defer { cursor.close() }
+    var count = 0
+    while count < ItemLists.mostCounted {
+      let more = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: false) }
+      if more == 0 { return count }
+      count += more
+    }
+    // As long as it gets: only a look at all of it would tell more.
+    return ItemLists.mostCounted * 8
+  }
+}
+
+extension ItemNeed {
+  /// The same with every item behind `prefix`.
+  fileprivate func behind(_ prefix: [UInt8]) -> ItemNeed {
+    switch self {
+    case .anything, .nothing: self
+    case .item(let item): .item(prefix + item)
+    case .range(let first, let last): .range(prefix + first, prefix + last)
+    case .ranges(let ranges): .ranges(ranges.map { (prefix + $0.first, prefix + $0.last) })
+    case .some(let count, let items): .some(count, of: items.map { prefix + $0 })
+    case .shapes(let search): .shapes(search.behind(prefix))
+    case .all(let parts): .all(parts.map { $0.behind(prefix) })
+    case .any(let parts): .any(parts.map { $0.behind(prefix) })
+    }
+  }
+}
