@@ -119,7 +119,7 @@ package struct KeyNames: Sendable {
       let isRows = index == nil || index?.isPrimary == true
       let hasItems = index?.hasItems == true
       let text =
-        index?.keys.contains { $0.items == .spans || $0.items == .shapes } == true
+        index?.keys.contains { [.spans, .shapes, .values].contains($0.items) } == true
         ? "entries" : hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
       return KeyPlace(
         schema: schema(table.schema), table: table.name, index: isRows ? nil : index?.name, text: text)

@@ -327,7 +327,7 @@ extension ItemClass {
     case .paths: 10091
     case .trigrams: 10300
     case .pairs: 10301
-    case .scalars, .spans, .shapes, .nested: 1978
+    case .scalars, .spans, .shapes, .values, .nested: 1978
     }
   }
 

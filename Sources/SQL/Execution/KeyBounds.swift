@@ -40,6 +40,7 @@ final class KeyBounds {
   private let single: [CompiledExpression]?
   private let lower: End?
   private let upper: End?
+  private let skipsNulls: Bool
   private let overlapped: CompiledExpression?
   /// What an interval is made of: the equal columns, and what comes after them at either end.
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
@@ -68,6 +69,7 @@ final class KeyBounds {
     self.single = single.count == equal.count ? single : nil
     lower = try path.lower.map { (b) throws(SQLError) in try End(b) }
     upper = try path.upper.map { (b) throws(SQLError) in try End(b) }
+    skipsNulls = path.skipsNulls
     overlapped = try path.overlapped.map { (value) throws(SQLError) in try CompiledExpression(value) }
   }
 
@@ -142,7 +144,7 @@ final class KeyBounds {
       guard !value.isNull else { return false }
       return unsafe try RangeKeys.interval(value, isRange: overlapped.type.id == column.type.id, column, &start, &end)
     }
-    guard lower != nil || upper != nil, equal.count < columns.count else {
+    guard lower != nil || upper != nil || skipsNulls, equal.count < columns.count else {
       unsafe end.append(KeyCodec.afterAll)
       return true
     }

@@ -87,9 +87,13 @@ enum KeyConditions {
       slots(expression).isDisjoint(with: own) && !expression.callsVolatile
     }
     for (index, conjunct) in conjuncts.enumerated() {
-      if let (comparison, left, right) = conjunct.comparison {
+      if let (comparison, left, right) = conjunct.anyComparison {
         for (op, subject, value) in [(comparison, left, right), (comparison.flipped, right, left)]
-        where isSubject(subject) && isValue(value) && isCompatible(value.type.id, with: subject.type.id) {
+        where isSubject(subject) && isValue(value) {
+          guard isCompatible(value.type.id, with: subject.type.id) else {
+            found += converted(subject, op, value, conjunct: index)
+            continue
+          }
           let kind: KeyCondition.Kind
           switch op {
           case .equal: kind = .equal(value)
@@ -164,9 +168,9 @@ enum KeyConditions {
               upper: RangeBound(expression: end, inclusive: false)),
             subject: subject, conjunct: index, isExact: false))
       case .call(let function, let operands):
-        guard case .like(false, false)? = function.intrinsic, operands.count == 2, isSubject(operands[0]),
-          operands[0].type.id == .text || operands[0].type.id == .varchar,
-          case .bytes(let pattern)? = operands[1].constantValue, let prefix = likePrefix(pattern)
+        guard let test = TextBeginning(function), isSubject(operands[0]),
+          isCompatible(operands[0].type.id, with: .text),
+          case .bytes(let pattern)? = operands[1].constantValue, case let prefix = test.bytes(pattern), !prefix.isEmpty
         else { break }
         found.append(
           KeyCondition(
@@ -178,6 +182,21 @@ enum KeyConditions {
       }
     }
     return found
+  }
+
+  /// The bounds of a comparison with a value of another type.
+  private static func converted(
+    _ subject: TypedExpression, _ comparison: Intrinsic.Comparison, _ value: TypedExpression, conjunct: Int
+  ) -> [KeyCondition] {
+    let sides = comparison == .equal ? [true, false] : comparison.isLowerBound.map { [$0] } ?? []
+    return sides.compactMap { isLower in
+      ConvertedBounds.function(column: subject.type.id, value: value.type.id, isLower: isLower).map { function in
+        let bound = RangeBound(
+          expression: TypedExpression(.call(function, [value]), SQLType(subject.type.id)), inclusive: true)
+        return KeyCondition(
+          kind: isLower ? .lower(bound) : .upper(bound), subject: subject, conjunct: conjunct, isExact: false)
+      }
+    }
   }
 
   /// What every arm of an OR says of one subject: that it is one of some values (`(a, b) IN ((1, 2), (3, 4))`), or on one side
@@ -220,23 +239,6 @@ enum KeyConditions {
       return nil
     }
     return values
-  }
-
-  /// The bytes before the first wildcard of a LIKE pattern; nil if there are none.
-  private static func likePrefix(_ pattern: [UInt8]) -> [UInt8]? {
-    var prefix: [UInt8] = []
-    var index = 0
-    while index < pattern.count {
-      let byte = pattern[index]
-      if byte == UInt8(ascii: "%") || byte == UInt8(ascii: "_") { break }
-      if byte == UInt8(ascii: "\\") {
-        index += 1
-        guard index < pattern.count else { return nil }
-      }
-      prefix.append(pattern[index])
-      index += 1
-    }
-    return prefix.isEmpty ? nil : prefix
   }
 
   /// The first byte string after all that begin with `prefix`. Text has no byte FF, so the last byte can be raised.

@@ -57,6 +57,8 @@ package struct ItemCondition: Sendable {
   package var column: TypeID
   package var symbol: String
   package var query: TypedExpression
+  /// `column symbol ANY (query)`.
+  package var isOfAny = false
 }
 
 /// Rows by their distance from a value, the nearest first.
@@ -79,6 +81,8 @@ package struct AccessPath: Sendable {
   /// Conditions on the column after those.
   package var lower: RangeBound?
   package var upper: RangeBound?
+  /// Without other bounds: the entries whose first column is null are left out.
+  package var skipsNulls = false
   /// Conditions on the parts of an index's columns, which are all to hold.
   package var items: [ItemCondition] = []
   package var nearest: NearestOrder?
@@ -97,7 +101,8 @@ package struct AccessPath: Sendable {
   package var conditions: [TypedExpression] = []
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
-    !equal.isEmpty || lower != nil || upper != nil || !items.isEmpty || overlapped != nil || identities != nil
+    !equal.isEmpty || lower != nil || upper != nil || skipsNulls || !items.isEmpty || overlapped != nil
+      || identities != nil
   }
 }
 

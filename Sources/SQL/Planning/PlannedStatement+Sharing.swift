@@ -49,8 +49,9 @@ extension PlannedStatement {
     return [plan.filter, plan.entryFilter].compactMap(\.self).contains { filter in
       filter.contains { part in
         if case .parameter = part.node { return hasPartial }
-        guard case .call(let function, _) = part.node, case .like? = function.intrinsic else { return false }
-        return part.hasParameter
+        guard case .call(let function, _) = part.node else { return false }
+        if case .like? = function.intrinsic { return part.hasParameter }
+        return part.hasParameter && TextBeginning(function) != nil
       }
     }
   }

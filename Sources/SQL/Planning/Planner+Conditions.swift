@@ -134,7 +134,3 @@ extension Planner {
   /// Some hundred thousand years: every day before it has a timestamp.
   private static let farDay: Int64 = 1_700_000
 }
-
-extension TypeID {
-  fileprivate var isDay: Bool { self == .date || self == .timestamp || self == .timestamptz }
-}

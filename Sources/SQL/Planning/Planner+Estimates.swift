@@ -42,7 +42,7 @@ extension Planner {
 
   /// A condition that bounds a column.
   private func end(_ condition: TypedExpression) -> (subject: TypedExpression, isLower: Bool)? {
-    guard let (comparison, left, right) = condition.comparison, let isLower = comparison.isLowerBound else {
+    guard let (comparison, left, right) = condition.anyComparison, let isLower = comparison.isLowerBound else {
       return nil
     }
     if left.withoutRelabel.columnSlot != nil { return (left, isLower) }
@@ -52,7 +52,7 @@ extension Planner {
 
   /// The fraction of rows that satisfy `condition`.
   func selectivity(_ condition: TypedExpression) -> Double {
-    if let (comparison, left, right) = condition.comparison {
+    if let (comparison, left, right) = condition.anyComparison {
       switch comparison {
       case .equal:
         if let distinct = distinctValues(left) ?? distinctValues(right) { return 1 / max(distinct, 1) }

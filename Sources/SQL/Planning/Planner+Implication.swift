@@ -26,6 +26,9 @@ extension Planner {
       guard let (_, left, right) = condition.comparison else { return false }
       return left.isSame(as: subject) || right.isSame(as: subject)
     }
+    if case .or(let arms) = condition.node {
+      return arms.count <= 100 && arms.allSatisfy { follows(part, from: $0.conjuncts) }
+    }
     if let (slot, values) = condition.possibleValues {
       return part.goesByOrder && values.allSatisfy { holds(part, where: slot, is: $0) }
     }
@@ -69,6 +72,12 @@ extension TypedExpression {
         function.comparison(subject.type.id, subject.type.id) == .equal, let slot = subject.orderedColumn
       else { return nil }
       return (slot, values)
+    case .quantified(let subject, let array, let function, false):
+      guard let element = array.type.element, KeyConditions.isCompatible(element, with: subject.type.id),
+        function.comparison(subject.type.id, element) == .equal, let slot = subject.orderedColumn,
+        (array.elementCount ?? .max) <= 100, case .bytes(let bytes)? = array.constantValue
+      else { return nil }
+      return Bytes.with(bytes) { try? ArrayView($0).values.map { Datum($0) } }.map { (slot, $0) }
     default: return nil
     }
   }
@@ -81,6 +90,7 @@ extension TypedExpression {
     case .inList(let subject, let list, let function, _):
       subject.orderedColumn != nil && list.allSatisfy { $0.constantValue != nil }
         && function.comparison(subject.type.id, subject.type.id) == .equal
+    case .quantified: possibleValues != nil
     default: comparedColumn != nil
     }
   }

@@ -20,7 +20,8 @@ extension Planner {
     let isKnown = path.items.allSatisfy {
       [.spans, .shapes, .nested].contains($0.parts) && slots($0.query).isEmpty && !$0.query.hasParameter
     }
-    let share = isKnown && rows(scan.table) >= Cost.leastRows ? fraction(path.conditions, of: scan) : 0.01
+    let isPlain = path.items.allSatisfy { $0.parts == .values }
+    let share = isPlain || isKnown && rows(scan.table) >= Cost.leastRows ? fraction(path.conditions, of: scan) : 0.01
     func cost(_ total: Double) -> Double {
       // A word or an element is in a few of all rows; how many values meet one that is known, the sample tells.
       let matched = max(1, total * share)
@@ -35,7 +36,7 @@ extension Planner {
     _ scan: TableScan, _ index: IndexDescriptor, _ key: SortKey, _ conditions: [TypedExpression], _ own: SlotSet
   ) -> Candidate? {
     guard !key.descending, !key.nullsFirst, impliedParts(of: index, scan, conditions) != nil,
-      let item = items(key.expression, scan, index, own).first(where: { $0.parts.measures($0.symbol, $0.query.type.id) }
+      let item = items(key.expression, scan, index, own).first(where: { $0.parts.measures($0.symbol, $0.queryType) }
       )
     else { return nil }
     let total = rows(scan.table)
@@ -50,7 +51,9 @@ extension Planner {
     _ condition: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: SlotSet
   ) -> ItemCondition? {
     items(condition, scan, index, own).first { item in
-      guard item.parts.serves(item.symbol, item.query.type.id) else { return false }
+      guard item.parts.serves(item.symbol, item.queryType),
+        item.parts != .values || KeyConditions.isCompatible(item.queryType, with: item.column)
+      else { return false }
       guard let known = item.query.constantValue else { return true }
       let arena = Arena(initialBytes: 64)
       defer { withExtendedLifetime(arena) {} }
@@ -65,12 +68,16 @@ extension Planner {
     _ call: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: SlotSet
   ) -> [ItemCondition] {
     var found: [ItemCondition] = []
-    for (subject, symbol, query) in call.itemComparisons
+    for (subject, symbol, query, isOfAny) in call.itemComparisons
     where slots(query).isDisjoint(with: own) && !query.callsVolatile {
       for (place, key) in index.keys.enumerated() {
-        guard let parts = key.items ?? (place == 0 && index.beginsNested ? .nested : nil), isSubject(subject, key, scan)
+        guard let parts = key.items ?? (place == 0 && index.beginsNested ? .nested : nil),
+          parts != .trigrams || subject.type.id != .citext,
+          isSubject(subject, key, scan) || parts == .trigrams && isSubject(subject.withoutCastOfFolded, key, scan)
         else { continue }
-        found.append(ItemCondition(place: place, parts: parts, column: key.type.id, symbol: symbol, query: query))
+        found.append(
+          ItemCondition(place: place, parts: parts, column: key.type.id, symbol: symbol, query: query, isOfAny: isOfAny)
+        )
       }
     }
     return found
@@ -80,8 +87,14 @@ extension Planner {
 extension ItemCondition {
   /// What a row must have, where the query has this value.
   func need(_ value: Value, setting: (String) -> String?) throws(SQLError) -> ItemNeed {
-    try parts.need(column, symbol, value, query.type.id, setting: setting)
+    let values = !isOfAny || value.isNull ? [value] : try ArrayView(value.bytes).values
+    return .any(
+      of: try values.map { (value) throws(SQLError) in
+        try parts.need(column, symbol, value, queryType, setting: setting)
+      })
   }
+
+  var queryType: TypeID { isOfAny ? query.type.element ?? query.type.id : query.type.id }
 }
 
 extension IndexDescriptor {
@@ -97,16 +110,24 @@ extension TypedExpression {
     "<<%": "%>>", "<<": ">>", ">>": "<<", "<<=": ">>=", ">>=": "<<=", "<->": "<->", "<<->": "<->>", "<<<->": "<->>>",
   ]
 
+  /// The citext that is read as a text: it has the same trigrams.
+  fileprivate var withoutCastOfFolded: TypedExpression {
+    if case .cast(let inner, .relabel) = node, inner.type.id == .citext, inner.isColumn { inner } else { self }
+  }
+
   /// The ways to read the condition as one on the parts of a value.
-  fileprivate var itemComparisons: [(subject: TypedExpression, symbol: String, query: TypedExpression)] {
+  fileprivate var itemComparisons: [(subject: TypedExpression, symbol: String, query: TypedExpression, isOfAny: Bool)] {
     switch node {
     case .call(let function, let operands) where operands.count == 2:
       guard let symbol = function.symbol else { return [] }
       let flipped = operands[0].type.id == .lquery ? symbol : Self.flippedSymbols[symbol]
-      return [(operands[0], symbol, operands[1])] + (flipped.map { [(operands[1], $0, operands[0])] } ?? [])
-    case .quantified(let value, let array, let function, false) where function.symbol == "=":
+      return [(operands[0], symbol, operands[1], false)]
+        + (flipped.map { [(operands[1], $0, operands[0], false)] } ?? [])
+    case .quantified(let value, let array, let function, false):
+      guard let symbol = function.symbol else { return [] }
       // Only where the value is one of the elements' own type do both make the same item.
-      return value.type.id == array.type.element ? [(array, "= ANY", value)] : []
+      let isElement = symbol == "=" && value.type.id == array.type.element
+      return [(value, symbol, array, true)] + (isElement ? [(array, "= ANY", value, false)] : [])
     default: return []
     }
   }

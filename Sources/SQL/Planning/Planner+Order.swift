@@ -106,7 +106,7 @@ private struct OrderedKeys {
     guard place < moving.count else { return false }
     let (have, isNeverNull) = moving[place]
     return have.descending == want.descending && (isNeverNull || have.nullsFirst == want.nullsFirst)
-      && have.expression.isSame(as: want.expression)
+      && have.expression.withoutRelabel.isSame(as: want.expression.withoutRelabel)
   }
 }
 

@@ -66,7 +66,8 @@ extension Planner {
     var paths: [Candidate] = []
     if let whole = path(scan, nil, conditions, keys, needed, own) { paths.append(whole) }
     let indexes = scan.table.secondaryIndexes
-    for place in indexes.indices where mayHelp(indexes[place], scan, keys, wanted.first) {
+    for place in indexes.indices
+    where mayHelp(indexes[place], scan, keys, wanted.first) || rareValues(of: indexes[place], scan, conditions) != nil {
       if let found = path(scan, indexes[place], conditions, keys, needed, own) { paths.append(found) }
     }
     for index in scan.table.indexes where index.hasItems || index.beginsNested {
@@ -174,6 +175,9 @@ extension Planner {
     let indexKeys = boundedKeys(table, index)
     path.keyColumns = indexKeys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
     let (used, combinations) = addBounds(indexKeys, scan, conditions, keys, to: &path)
+    if let index, !path.hasBounds, let condition = rareValues(of: index, scan, conditions) {
+      (path.skipsNulls, path.conditions) = (true, [condition])
+    }
     if path.equal.count == indexKeys.count, index?.refusesDuplicates ?? table.primaryIndex?.refusesDuplicates ?? false {
       path.isPoint = path.equal.allSatisfy(\.isSingle)
       path.isKeyList = index == nil && !path.isPoint
@@ -209,6 +213,18 @@ extension Planner {
     let total = rows(table)
     let usual = total < 100 ? min(fraction, path.equal.isEmpty ? 0.33 : 0.005) : fraction
     return (path, filter, cost(total, fraction), cost(max(total, Cost.leastRows), usual))
+  }
+
+  /// The condition that an index's first column is not null, where it mostly is.
+  private func rareValues(of index: IndexDescriptor, _ scan: TableScan, _ conditions: [TypedExpression])
+    -> TypedExpression?
+  {
+    conditions.first { condition in
+      guard case .isNull(let subject, true) = condition.node, !index.hasItems, let key = index.keys.first else {
+        return false
+      }
+      return isSubject(subject, key, scan) && fraction([condition], of: scan) < 1 / Cost.fetch
+    }
   }
 
   /// Adds to `path` what the conditions say of the columns of a key: equalities for the first ones, and the bounds of the next.

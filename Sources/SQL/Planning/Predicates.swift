@@ -40,6 +40,14 @@ extension TypedExpression {
     else { return nil }
     return (comparison, operands[0], operands[1])
   }
+
+  /// The same, or one of a date, a timestamp and an instant with another of them: their numbers do not compare as they do.
+  var anyComparison: (Intrinsic.Comparison, TypedExpression, TypedExpression)? {
+    if let comparison { return comparison }
+    guard case .call(let function, let operands) = node, operands.count == 2, operands.allSatisfy(\.type.id.isDay)
+    else { return nil }
+    return function.symbol.flatMap(Intrinsic.Comparison.init(symbol:)).map { ($0, operands[0], operands[1]) }
+  }
 }
 
 extension ScalarFunction {

@@ -335,7 +335,12 @@ extension Activation {
       return try add(row.values, row.types, row.names)
     }
     let (value, type) = try self.value(piece)
-    try add([value], [type])
+    guard let rows, !program.givesAnyRecord, !program.result.id.isComposite, program.columns.count == 1 else {
+      return try add([value], [type])
+    }
+    let converted = try convert(value, type, program.columns[0].type)
+    try rows.addRow()
+    rows.set(0, converted)
   }
 
   /// Adds a row to what the function returns.

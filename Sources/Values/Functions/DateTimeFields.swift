@@ -26,7 +26,7 @@ extension FunctionRegistry {
     }
     scalar("date_trunc", [.text, .timestamptz, .text], .timestamptz, .stable) { (a, _) throws(SQLError) in
       if !DateTime.isInRange(a[1].int) { return a[1] }
-      return try DateTimeField.truncate(a[0], a[1].int, try TimeZone.named(a[2].string))
+      return try DateTimeField.truncate(a[0], a[1].int, try TimeZone.named(a[2]))
     }
     scalar("date_trunc", [.text, .interval], .interval) { (a, c) throws(SQLError) in
       try DateTimeField.truncate(a[0], Interval(a[1])).value(c.arena)

@@ -96,11 +96,11 @@ extension FunctionRegistry {
     // x AT TIME ZONE z is timezone(z, x).
     scalar("timezone", [.text, .timestamp], .timestamptz) { (a, _) throws(SQLError) in
       if !DateTime.isInRange(a[1].int) { return a[1] }
-      return Value(try DateTimeFunctions.inRange(try TimeZone.named(a[0].string).instant(ofLocal: a[1].int)))
+      return Value(try DateTimeFunctions.inRange(try TimeZone.named(a[0]).instant(ofLocal: a[1].int)))
     }
     scalar("timezone", [.text, .timestamptz], .timestamp) { (a, _) throws(SQLError) in
       if !DateTime.isInRange(a[1].int) { return a[1] }
-      return Value(try DateTimeFunctions.inRange(DateTime.local(a[1].int, try TimeZone.named(a[0].string))))
+      return Value(try DateTimeFunctions.inRange(DateTime.local(a[1].int, try TimeZone.named(a[0]))))
     }
     scalar("timezone", [.interval, .timestamp], .timestamptz) { (a, _) throws(SQLError) in
       try DateTimeFunctions.shift(a[1], by: try Interval(a[0]).negated(), zone: Interval(a[0]))

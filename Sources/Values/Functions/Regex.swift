@@ -39,6 +39,12 @@ final class Regex: Sendable {
     var foldsCase = false
     var excludesNewline = false
 
+    /// The one character that it has, but for case.
+    var literal: UnicodeScalar? {
+      ranges.count == 1 && ranges[0].count == 1 && classes.isEmpty && !isNegated
+        ? UnicodeScalar(ranges[0].lowerBound) : nil
+    }
+
     func contains(_ scalar: UInt32) -> Bool {
       if excludesNewline, scalar == 10 { return false }
       if base(scalar) { return !isNegated }

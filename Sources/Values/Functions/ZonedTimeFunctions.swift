@@ -23,7 +23,7 @@ extension FunctionRegistry {
       ZonedTime(a[0]).adding(-(Interval(a[1]).microseconds % Calendar.microsecondsPerDay)).value(c.arena)
     }
     scalar("timezone", [.text, .timetz], .timetz, .stable) { (a, c) throws(SQLError) in
-      ZonedTime(a[1]).moved(to: try TimeZone.named(a[0].string).offset(at: c.format.now)).value(c.arena)
+      ZonedTime(a[1]).moved(to: try TimeZone.named(a[0]).offset(at: c.format.now)).value(c.arena)
     }
     scalar("timezone", [.interval, .timetz], .timetz) { (a, c) throws(SQLError) in
       let zone = Interval(a[0])

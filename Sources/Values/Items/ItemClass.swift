@@ -9,6 +9,7 @@ package import Syntax
 //
 //   tsvector        a lexeme, 00
 //   arrays          01 · an element as a key (KeyCodec), of those that are not null; 02 for an array without elements
+//   plain types     as an element
 //   jsonb_ops       01 · text, 00: a member's name, or a string in an array; 02 and 03 · text, 00: another string;
 //                   04 · a number as a key; 05 null; 06 false; 07 true
 //   jsonb_path_ops  8 bytes: a hash of a scalar and the names above it
@@ -21,12 +22,14 @@ package import Syntax
 /// How values of a type are taken apart: an operator class of PostgreSQL's GIN.
 package enum ItemClass: UInt8, CaseIterable, Sendable {
   case lexemes = 1, elements, members, paths, trigrams, pairs
-  /// A column of a plain type beside others, with btree_gin: it has no entries, and serves nothing.
+  /// What earlier releases made of `values` and `shapes`: it has no entries, and serves nothing.
   case scalars
   /// Ranges, in a GiST or SP-GiST index of one column: SpanItems.swift.
   case spans
   /// Points and their kin, in any index that takes them: ShapeItems.swift.
   case shapes
+  /// A column of a plain type beside others, with btree_gin or btree_gist: its value is its item.
+  case values
   /// The first column of an ordinary index, where it has networks or paths: NestedKeys.swift. No index is declared with it.
   case nested
 
@@ -39,7 +42,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     case .paths: "jsonb_path_ops"
     case .trigrams: "gin_trgm_ops"
     case .pairs: "gin_hstore_ops"
-    case .scalars, .spans, .shapes, .nested: ""
+    case .scalars, .spans, .shapes, .values, .nested: ""
     }
   }
 
@@ -63,7 +66,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
 
   /// The class that is named for a type; nil if there is none.
   package static func named(_ name: String, for type: SQLType) -> ItemClass? {
-    if name == ItemClass.trigrams.name { return type.id == .text || type.id == .varchar ? .trigrams : nil }
+    if name == ItemClass.trigrams.name { return [.text, .varchar, .citext].contains(type.id) ? .trigrams : nil }
     guard let usual = usual(for: type), !name.isEmpty else { return nil }
     return name == "jsonb_path_ops" && type.id == .jsonb ? .paths : name == usual.name ? usual : nil
   }
@@ -80,6 +83,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     case .spans: ["&&", "@>", "<@", "="].contains(symbol)
     case .shapes: ["&&", "@>", "<@", "~="].contains(symbol) && ShapeItems.takes(query)
     case .nested: NestedKeys.serves(symbol, query)
+    case .values: symbol == "="
     case .scalars: false
     }
   }
@@ -124,7 +128,7 @@ package enum ItemNeed: Sendable {
     return kept.isEmpty ? .anything : kept.count == 1 ? kept[0] : .all(kept)
   }
 
-  static func any(of parts: [ItemNeed]) -> ItemNeed {
+  package static func any(of parts: [ItemNeed]) -> ItemNeed {
     var kept: [ItemNeed] = []
     for part in parts {
       switch part {
@@ -190,6 +194,7 @@ extension ItemClass {
       for pair in try TextPairs(value).list { items += [ItemClass.name(pair.name), ItemClass.item(pair)] }
     case .spans: items = try SpanItems.items(of: value)
     case .shapes: return [ShapeItems.item(of: value, type)]
+    case .values: return [ItemClass.element(value, type)]
     case .scalars, .nested: return []
     }
     try Interruption.sort(&items) { $0.lexicographicallyPrecedes($1) }
@@ -270,6 +275,7 @@ extension ItemClass {
     case (.spans, _): return try SpanItems.need(symbol, query, type)
     case (.trigrams, _): return try TrigramItems.need(symbol, query.bytes, setting)
     case (.shapes, _): return ShapeItems.need(near: ShapeItems.bounds(query, type), column: column)
+    case (.values, _): return .item(ItemClass.element(query, column))
     case (.nested, _): return try NestedKeys.need(symbol, query, type)
     case (.pairs, "@>"): return .all(of: try TextPairs(query).list.map { .item(ItemClass.item($0)) })
     case (.pairs, "?"): return .item(ItemClass.name(query.bytes))

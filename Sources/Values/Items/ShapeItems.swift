@@ -44,7 +44,7 @@ enum ShapeItems {
         y: place(box.low.y - reach)...place(box.high.y + reach)))
   }
 
-  private static func place(_ coordinate: Double) -> UInt64 {
+  static func place(_ coordinate: Double) -> UInt64 {
     let origin = 0x1p20
     let steps = (abs(coordinate) + origin).bitPattern - origin.bitPattern
     return coordinate < 0 ? 1 << 63 - steps : 1 << 63 + steps

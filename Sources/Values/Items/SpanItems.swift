@@ -1,27 +1,37 @@
 package import Syntax
 
-// Ranges over integers, dates and timestamps as items, so that those which overlap another are found.
+// Ranges over numbers, dates and timestamps as items, so that those which overlap another are found.
 //
 //   00                           an empty range
 //   1 + level · lower end        8 bytes, big-endian, sign bit inverted; no lower end is the least number
 //
 // A range is of the first level L for which its ends are less than 4^L apart. What overlaps [a, b] on that level therefore begins
 // in (a − 4^L, b]: one interval of entries for each level, and few of them are in it for nothing. A multirange has the items
-// of its ranges.
+// of its ranges. A numeric counts as its place among coordinates (ShapeItems.swift).
 
 enum SpanItems {
   private static let empty: [UInt8] = [0]
   private static let levels = 0...32
 
   static func takes(_ type: TypeID) -> Bool {
-    RangeType.all.contains { ($0.id == type || $0.multirange == type) && $0.subtype != .numeric }
+    RangeType.all.contains { $0.id == type || $0.multirange == type }
   }
 
   /// Both ends count as within: the condition itself is exact.
   private static func ends(_ value: Value) throws(SQLError) -> [(lower: Int64, upper: Int64)] {
-    try RangeSet(value).spans.map {
-      ($0.lower.isInfinite ? .min : $0.lower.value.int, $0.upper.isInfinite ? .max : $0.upper.value.int)
+    let set = try RangeSet(value)
+    return set.spans.map {
+      (
+        $0.lower.isInfinite ? .min : number($0.lower.value, set.type.subtype),
+        $0.upper.isInfinite ? .max : number($0.upper.value, set.type.subtype)
+      )
     }
+  }
+
+  private static func number(_ value: Value, _ type: TypeID) -> Int64 {
+    guard type == .numeric else { return value.int }
+    let near = Numeric.double(value)
+    return near.isNaN ? .max : Int64(bitPattern: ShapeItems.place(near) ^ 1 << 63)
   }
 
   private static func item(_ level: Int, _ place: UInt64) -> [UInt8] {
@@ -39,7 +49,7 @@ enum SpanItems {
 
   /// What a row must have for `column symbol query`, where the query is a range, a multirange or one value.
   static func need(_ symbol: String, _ query: Value, _ type: TypeID) throws(SQLError) -> ItemNeed {
-    guard RangeType.of(type) != nil else { return overlapping(query.int, query.int) }
+    guard RangeType.of(type) != nil else { return overlapping(number(query, type), number(query, type)) }
     if symbol == "=" { return .all(try items(of: query).map { .item($0) }) }
     let ends = try ends(query)
     // Everything contains what is empty; what contains more, has its first end.

@@ -77,9 +77,7 @@ enum TrigramItems {
 
   /// The character that all of a set's are in lower case, or that has their lower case.
   private static func only(_ set: Regex.CharacterSet) -> UnicodeScalar? {
-    guard set.ranges.count == 1, set.ranges[0].count == 1, set.classes.isEmpty, !set.isNegated,
-      let scalar = UnicodeScalar(set.ranges[0].lowerBound)
-    else { return nil }
+    guard let scalar = set.literal else { return nil }
     // A capital may be that of two small letters: I of i and ı, S of s and ſ, Σ of σ and ς.
     let isAmbiguous = scalar.isASCII ? scalar == "I" || scalar == "S" : scalar.properties.changesWhenLowercased
     return set.foldsCase && isAmbiguous ? nil : scalar

@@ -160,10 +160,36 @@ package enum Numeric {
       }
       return a.numericSpecial == nil ? Value(mantissa: 0, scale: 0) : .numericNaN
     }
+    if a.isFiniteSmallNumeric, b.isFiniteSmallNumeric, let quotient = smallQuotient(a, b, arena) { return quotient }
     let y = NumericVariable(b)
     guard !y.isZero else { throw SQLError(.divisionByZero, "division by zero") }
     let x = NumericVariable(a)
     return try checked(try NumericVariable.divide(x, y, scale: NumericVariable.divisionScale(x, y)), arena)
+  }
+
+  /// In two words; nil where that is too few, or a value is nought.
+  private static func smallQuotient(_ a: Value, _ b: Value, _ arena: Arena) -> Value? {
+    guard a.mantissa != 0, b.mantissa != 0 else { return nil }
+    let scale = NumericVariable.divisionScale(leading(a), leading(b))
+    var dividend = UInt128(a.mantissa.magnitude)
+    for _ in 0..<scale + b.displayScale - a.displayScale {
+      guard dividend < 1 << 123 else { return nil }
+      dividend &*= 10
+    }
+    let divisor = UInt128(b.mantissa.magnitude)
+    let quotient = Int128((dividend + divisor / 2) / divisor)
+    return make((a.mantissa < 0) == (b.mantissa < 0) ? quotient : -quotient, scale: scale, arena)
+  }
+
+  /// Of a small number that is not nought.
+  private static func leading(_ value: Value) -> NumericVariable.Leading {
+    let fraction = (value.displayScale + 3) / 4
+    let power = UInt64(NumericVariable.smallPowers[4 * fraction - value.displayScale])
+    // Without the lowest digit, with which the rest might not fit a word.
+    var (rest, weight) = (value.mantissa.magnitude / (10000 / power), 1 - fraction)
+    if rest == 0 { return (Int(value.mantissa.magnitude * power), -fraction, value.displayScale) }
+    while rest >= 10000 { (rest, weight) = (rest / 10000, weight + 1) }
+    return (Int(rest), weight, value.displayScale)
   }
 
   /// div(a, b): the quotient cut to an integer.

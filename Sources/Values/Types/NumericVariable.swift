@@ -457,10 +457,15 @@ struct NumericVariable: Sendable {
 
   /// The scale PostgreSQL gives a quotient: at least 16 significant digits, no fewer decimals than either operand.
   static func divisionScale(_ a: NumericVariable, _ b: NumericVariable) -> Int {
-    let first1 = Int(a.digits.first ?? 0)
-    let first2 = Int(b.digits.first ?? 0)
-    var quotientWeight = (a.isZero ? 0 : a.weight) - (b.isZero ? 0 : b.weight)
-    if first1 <= first2 { quotientWeight -= 1 }
+    divisionScale(a.leading, b.leading)
+  }
+
+  /// All that the scale of a quotient depends on.
+  typealias Leading = (digit: Int, weight: Int, displayScale: Int)
+  private var leading: Leading { (Int(digits.first ?? 0), isZero ? 0 : weight, displayScale) }
+
+  static func divisionScale(_ a: Leading, _ b: Leading) -> Int {
+    let quotientWeight = a.weight - b.weight - (a.digit <= b.digit ? 1 : 0)
     var scale = minimumSignificantDigits - quotientWeight * 4
     scale = max(scale, a.displayScale, b.displayScale, 0)
     return min(scale, maximumChosenScale)

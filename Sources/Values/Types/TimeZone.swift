@@ -53,6 +53,16 @@ package struct TimeZone: Sendable, Hashable {
     throw unknown(name)
   }
 
+  /// The same of a function's argument, which is mostly the same for every row.
+  static func named(_ name: Value) throws(SQLError) -> TimeZone {
+    try known.value(name.bytes) { () throws(SQLError) in Known(try named(name.string)) }.zone
+  }
+  private final class Known: Sendable {
+    let zone: TimeZone
+    init(_ zone: TimeZone) { self.zone = zone }
+  }
+  private static let known = PatternCache<Known>()
+
   /// The zone that a setting names: hours east of UTC, or a zone's name. `CET` is the zone here, with its summer time.
   ///
   /// - Throws: invalid_parameter_value (22023).

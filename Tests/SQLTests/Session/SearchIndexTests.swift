@@ -2,7 +2,7 @@ import Platform
 import SQL
 import Testing
 
-/// Indexes on shapes, networks, paths and trigrams: a table with one answers as a table without, and reads less.
+/// Conditions that an index serves only roughly, so that its rows are tested again: a table with one answers as a table without, and reads less.
 @Suite struct SearchIndexTests {
   /// The same rows in `found`, which has the index, and in `bare`.
   private struct Twins {
@@ -14,7 +14,7 @@ import Testing
       let rows = values.enumerated().map { "(\($0), \($1))" }.joined(separator: ", ")
       let said = session.lines(
         """
-        CREATE EXTENSION ltree; CREATE EXTENSION pg_trgm;
+        CREATE EXTENSION ltree; CREATE EXTENSION pg_trgm; CREATE EXTENSION btree_gin; CREATE EXTENSION citext;
         CREATE TABLE found (id int PRIMARY KEY, v \(type)); CREATE INDEX search ON found \(index);
         INSERT INTO found VALUES \(rows); CREATE TABLE bare AS SELECT * FROM found; ANALYZE;
         SET default_transaction_isolation = '\(seed % 2 == 0 ? "serializable" : "read committed")'
@@ -163,6 +163,105 @@ import Testing
     }
     #expect(twins.helped >= 20)
   }
+
+  /// Around the nights in which clocks are set, a day that a zone left out, and the ends of time.
+  @Test(
+    arguments: ["date", "timestamp", "timestamptz"], ["Europe/Berlin", "America/Sao_Paulo", "Pacific/Apia", "-150"])
+  func daysOfOtherTypesAreFound(_ type: String, _ zone: String) throws {
+    var random = SeededRandomness(seed: 1)
+    func moment(_ type: String) -> String {
+      if random.below(15) == 0 {
+        let far = type == "date" ? "5000000-01-01" : "294276-12-24"
+        return "'\(["infinity", "-infinity", far, "4713-01-09 BC"][random.below(4)])'::\(type)"
+      }
+      let night = ["2024-03-31", "2024-10-27", "2017-10-15", "2018-02-18", "2011-12-30", "1999-12-31"][random.below(6)]
+      let minutes = random.below(4) == 0 ? 720 * (random.below(9) - 4) : 30 * (random.below(20) - 8)
+      let base = type == "timestamptz" ? "timestamptz '\(night) 00:00+00'" : "timestamp '\(night)'"
+      return "(\(base) + interval '\(minutes) min')::\(type)"
+    }
+    var twins = try Twins(type, index: "(v)", (0..<400).map { _ in moment(type) } + ["NULL"], seed: 1)
+    _ = twins.session.lines("SET TIME ZONE '\(zone)'")
+    let others = ["date", "timestamp", "timestamptz"].filter { $0 != type }
+    for _ in 0..<90 {
+      let value = "(SELECT \(moment(others[random.below(2)])))"
+      let condition = ["v = \(value)", "v < \(value)", "v <= \(value)", "\(value) < v", "v >= \(value)"][
+        random.below(5)]
+      twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id", seed: 1)
+    }
+    #expect(twins.helped >= 40)
+  }
+
+  @Test(arguments: [("real", "float8"), ("float8", "real")])
+  func fractionsOfTheOtherWidthAreFound(_ type: String, _ other: String) throws {
+    let numbers = [
+      "0", "-0", "0.1", "0.3", "-0.1", "1.5", "16777216", "16777217", "1e38", "NaN", "Infinity", "-Infinity",
+    ]
+    let values = numbers.flatMap { ["'\($0)'", "'\($0)'::real"] } + (0..<400).map { "\($0 - 200)" }
+    var twins = try Twins(type, index: "(v)", values, seed: 1)
+    for number in numbers + (other == "real" ? [] : ["1e300", "-1e300", "1e-300"]) {
+      for symbol in ["=", "<", "<=", ">", ">="] {
+        twins.compare("SELECT id FROM $ WHERE v \(symbol) (SELECT '\(number)'::\(other)) ORDER BY id", seed: 1)
+      }
+    }
+    #expect(twins.helped >= 40)
+  }
+
+  @Test func rangesOfDecimalsAreFound() throws {
+    var random = SeededRandomness(seed: 1)
+    let ends = [
+      "-1e400", "-1e30", "-2.5", "-1e-30", "0", "0.1", "0.10", "0.1000000000000000000001", "3", "1048576.5", "1e400",
+      "NaN",
+    ]
+    func range() -> String {
+      let first = random.below(ends.count)
+      let pair = [first, min(first + random.below(3), ends.count - 1)].map { random.below(12) == 0 ? "" : ends[$0] }
+      return "'\(random.below(2) == 0 ? "[" : "(")\(pair[0]),\(pair[1])\(random.below(2) == 0 ? "]" : ")")'::numrange"
+    }
+    var twins = try Twins("numrange", index: "USING gist (v)", (0..<300).map { _ in range() }, seed: 1)
+    for _ in 0..<80 {
+      let (one, other) = (ends[random.below(ends.count)], ends[random.below(ends.count)])
+      let condition = [
+        "v && (SELECT \(range()))", "v <@ (SELECT \(range()))", "v @> (SELECT \(range()))", "v = (SELECT \(range()))",
+        "v @> (SELECT '\(one)'::numeric)", "v @> ANY ((SELECT '{\(one), NULL, \(other)}')::numeric[])",
+      ][random.below(6)]
+      twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id", seed: 1)
+    }
+    #expect(twins.helped >= 50)
+  }
+
+  @Test(arguments: [
+    ("text", "(v)", "v ~ '^ab'"), ("text", "(v)", "v ~ '^a(b1)2?'"), ("text", "(v)", "v ~* '^1-a'"),
+    ("text", "(v)", "v ILIKE '1-a%'"), ("text", "(v)", "v ^@ 'ab1'"), ("varchar", "(v)", "starts_with(v, 'ab1')"),
+    ("name", "(v)", "v LIKE 'ab1%'"), ("text", "(v)", "v SIMILAR TO 'ab(1|2)%'"),
+    ("text", "(id) WHERE v = ANY ('{ab1, ab2, ab3}')", "v = 'ab1' OR v = 'ab2'"),
+    ("text", "(id) WHERE v IN ('ab1', 'ab2', 'ab3')", "v = ANY ('{ab3, ab1}')"),
+    ("text", "(nullif(v LIKE 'ab1_', false))", "nullif(v LIKE 'ab1_', false) IS NOT NULL"),
+    ("text", "(nullif(v LIKE 'ab1_', false) DESC)", "nullif(v LIKE 'ab1_', false) IS NOT NULL"),
+    ("text", "USING gin (v gin_trgm_ops)", "v LIKE ANY ('{%b12%, NULL, %b13%}')"),
+    ("citext", "USING gin (v gin_trgm_ops)", "v::text ILIKE '%b12%'"),
+    ("text", "USING gin ((id % 400), v gin_trgm_ops)", "id % 400 = 7::bigint"),
+  ])
+  func isServed(_ type: String, _ index: String, _ condition: String) throws {
+    var twins = try Twins(type, index: index, Self.texts, seed: 1)
+    twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id + 0", seed: 1)
+    #expect(twins.helped == 1)
+  }
+
+  /// What only looks as if the index had all of its rows in one place.
+  @Test(arguments: [
+    ("(v)", "v ~ '^ab1|Z'"), ("(v)", "v ~ '(?n)^ab1'"), ("(v)", "v ~ '(?i)^ab1'"), ("(v)", "v ~ '^ab12*'"),
+    ("(v)", "v ~ 'ab1'"), ("(v)", "v !~ '^ab'"), ("(v)", "v ILIKE 'ab1%'"),
+    ("(id) WHERE v = ANY ('{ab1, ab2}')", "v = 'ab1' OR v = 'ab3'"),
+    ("(id) WHERE v IN ('ab1', 'ab2')", "v = ANY ('{ab3, ab1}')"),
+    ("(id) WHERE v IN ('ab1', 'ab2')", "v <> ALL ('{ab1}')"),
+  ])
+  func isNotMisled(_ index: String, _ condition: String) throws {
+    var twins = try Twins("text", index: index, Self.texts, seed: 1)
+    twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id + 0", seed: 1)
+  }
+
+  private static let texts =
+    (0..<1200).map { "'\($0 < 30 ? "ab" : "x")\($0)'" } + ["'AB12'", "'1-a'", "'1-A'", "E'Z\\nab1'", "NULL"]
 
   /// Two who each look for what is near, and add a point: they conflict where one adds what the other has looked for.
   @Test(arguments: [true, false])

@@ -23,11 +23,11 @@ extension DefinitionRunner {
         keys[place].items = try itemClass(element, keys[place].type, method)
       }
       // With btree_gin; alone they are in their order.
-      if keys.allSatisfy({ $0.items == .scalars }) { for place in keys.indices { keys[place].items = nil } }
+      if keys.allSatisfy({ $0.items == .values }) { for place in keys.indices { keys[place].items = nil } }
     } else if method == .gist || method == .spgist, keys.count == 1, ItemClass.hasSpans(keys[0].type) {
       keys[0].items = .spans
     } else if !keys.allSatisfy({ KeyColumn($0.type).isOrderable }) {
-      for place in keys.indices { keys[place].items = ItemClass.hasShapes(keys[place].type) ? .shapes : .scalars }
+      for place in keys.indices { keys[place].items = ItemClass.whole(keys[place].type) }
     }
     guard keys.count <= 32 else { throw SQLError(.tooManyColumns, "cannot use more than 32 columns in an index") }
     let included = try included(create.including, table)
@@ -200,9 +200,8 @@ extension DefinitionRunner {
       try lockForChange(table)
       var fresh = index
       fresh.storage = try newID()
-      // Earlier releases made no entries for shapes.
-      for (place, key) in fresh.keys.enumerated() where key.items == .scalars && ItemClass.hasShapes(key.type) {
-        fresh.keys[place].items = .shapes
+      for (place, key) in fresh.keys.enumerated() where key.items == .scalars {
+        fresh.keys[place].items = ItemClass.whole(key.type)
       }
       let record = table.record
       try apply { changes in

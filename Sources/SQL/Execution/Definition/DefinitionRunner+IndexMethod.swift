@@ -56,7 +56,7 @@ extension DefinitionRunner {
   func usualItems(for type: SQLType, _ method: IndexMethod) throws(SQLError) -> ItemClass {
     if let usual = ItemClass.usual(for: type), hasParts(type, method) { return usual }
     let takesScalars = try catalog().extensions.contains { $0.name == "btree_\(method.name)" }
-    if takesScalars, KeyColumn(type).isOrderable { return .scalars }
+    if takesScalars, KeyColumn(type).isOrderable { return .values }
     throw SQLError(
       .undefinedObject,
       "data type \(type.description) has no default operator class for access method \"\(method.name)\"",
@@ -89,10 +89,14 @@ extension ItemClass {
   /// The class for a column that has got another type: the same where it takes that; nil if there is none.
   func kept(for type: SQLType, _ method: IndexMethod) -> ItemClass? {
     if self == .spans { return ItemClass.hasSpans(type) ? .spans : nil }
-    if self == .shapes { return ItemClass.hasShapes(type) ? .shapes : ItemClass.scalars.kept(for: type, method) }
     let isPlain = KeyColumn(type).isOrderable || method != .gin && method.takes(type.id)
     return ItemClass.named(name, for: type) ?? ItemClass.usual(for: type)
-      ?? (self == .scalars && isPlain ? .scalars : nil)
+      ?? ([.scalars, .shapes, .values].contains(self) && isPlain ? ItemClass.whole(type) : nil)
+  }
+
+  /// The class for values that are not taken apart.
+  static func whole(_ type: SQLType) -> ItemClass {
+    hasShapes(type) ? .shapes : KeyColumn(type).isOrderable ? .values : .scalars
   }
 
   /// PostgreSQL's name for the same in an index by `method`.
