@@ -52,6 +52,27 @@ import Testing
     try database.close()
   }
 
+  /// Indexes from before those on points, on ranges of numerics and on plain columns of GIN had entries; and one of trigrams.
+  @Test func readsIndexesThatLackEntries() async throws {
+    let directory = try await unpack("indexes-without-entries.tgz")
+    let database = try Database.open(at: directory.path)
+    try database.execute("INSERT INTO t SELECT i, point(i, i), numrange(i, i + 1.5), '{2}' FROM generate_series(4, 999) i")
+    let conditions = [
+      "at <@ box '((2,2),(4,4))'", "price @> 3.2", "id + 0 = 3 AND tags @> '{1}'", "name LIKE '%Öl un%'", "name % 'οδος 東京都'",
+    ]
+    let questions = conditions.map { "SELECT string_agg(id::text, ' ' ORDER BY id) AS ids FROM t WHERE \($0)" }
+    let expected = "ids\n2 3 4\nids\n2 3\nids\n3\nids\n1\nids\n2\n"
+    #expect(try answers(database, questions) == expected)
+    #expect(try answers(database, ["EXPLAIN " + questions[3]]).contains("t_name"))
+    #expect(try !answers(database, ["EXPLAIN " + questions[0]]).contains("t_at"))
+    try database.execute("REINDEX TABLE t")
+    try database.close()
+    let again = try Database.open(at: directory.path)
+    #expect(try answers(again, questions) == expected)
+    #expect(try answers(again, ["EXPLAIN " + questions[0]]).contains("t_at"))
+    try again.close()
+  }
+
   /// Catalog records up to version 4, which lack the collations that columns were declared with: an enum, a range type, a
   /// domain, partitions, a child table, a trigger, an unlogged table with options.
   @Test func readsTheCatalogThatLacksCollations() async throws {

@@ -151,15 +151,22 @@ extension CatalogRecord {
 }
 
 extension IndexDescriptor {
+  /// Added to the method's number where the index has entries that earlier builds would take for those of a B-tree, or write
+  /// otherwise: they refuse a method that they do not know.
+  private static let laterEntries = 64
+  private var hasLaterEntries: Bool {
+    keys.contains { $0.items == .shapes || $0.items == .values || $0.items == .spans && ItemClass.hasDecimals($0.type) }
+  }
+
   fileprivate func writeMethod(_ w: inout CatalogWriter) {
-    w.put(Int(method.rawValue))
+    w.put(Int(method.rawValue) + (hasLaterEntries ? Self.laterEntries : 0))
     w.put(keys) { $0.put(Int($1.items?.rawValue ?? 0)) }
     if method == .gist { w.put(exclusion) { $0.put($1) } }
   }
 
   fileprivate mutating func readMethod(_ r: inout CatalogReader) throws(SQLError) {
     let number = try r.int()
-    guard let method = UInt8(exactly: number).flatMap(IndexMethod.init) else {
+    guard let method = UInt8(exactly: number & ~Self.laterEntries).flatMap(IndexMethod.init) else {
       throw CatalogReader.damaged("unknown access method \(number) of index \(name)")
     }
     self.method = method

@@ -59,6 +59,8 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   /// Whether values of the type can be `spans`.
   package static func hasSpans(_ type: SQLType) -> Bool { SpanItems.takes(type.id) }
 
+  /// Whether they are ranges of numerics.
+  package static func hasDecimals(_ type: SQLType) -> Bool { RangeType.of(type.id)?.subtype == .numeric }
   /// Whether they can be `shapes`.
   package static func hasShapes(_ type: SQLType) -> Bool { ShapeItems.takes(type.id) }
   /// Whether they are `nested`.

@@ -200,7 +200,7 @@ import Testing
     var twins = try Twins(type, index: "(v)", values, seed: 1)
     for number in numbers + (other == "real" ? [] : ["1e300", "-1e300", "1e-300"]) {
       for symbol in ["=", "<", "<=", ">", ">="] {
-        twins.compare("SELECT id FROM $ WHERE v \(symbol) (SELECT '\(number)'::\(other)) ORDER BY id", seed: 1)
+        twins.compare("SELECT id FROM $ WHERE v \(symbol) (SELECT '\(number)'::\(other)) ORDER BY id + 0", seed: 1)
       }
     }
     #expect(twins.helped >= 40)

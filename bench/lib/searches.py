@@ -1,0 +1,40 @@
+"""One table with an index of each kind, for statements/searches.sql; the servers make its rows themselves."""
+
+SCHEMA = """
+CREATE EXTENSION IF NOT EXISTS pg_trgm;
+CREATE EXTENSION IF NOT EXISTS citext;
+CREATE EXTENSION IF NOT EXISTS ltree;
+CREATE EXTENSION IF NOT EXISTS btree_gin;
+DROP TABLE IF EXISTS sought;
+CREATE TABLE sought (
+  id int PRIMARY KEY, tenant int, made timestamp, day date, score real, closed timestamp, code text, mail citext,
+  name text, tags int[], place point, zone box, network cidr, path ltree, price numrange);
+INSERT INTO sought
+SELECT i, i % 500, timestamp '2024-01-01' + i * interval '5 min', date '2000-01-01' + i % 9000, (i * 7919 % 100000) / 8.0,
+  CASE WHEN i % 1000 = 0 THEN timestamp '2025-01-01' END, md5(i::text), 'User' || i || '@example.com',
+  translate(left(md5('a' || i), 6) || ' ' || left(md5('b' || i), 8), '0123456789', 'ghilmnorst'),
+  ARRAY[i % 7, 100 + i], point(x, y), box(point(x, y), point(x + 1 + i % 3, y + 1 + i % 5)),
+  set_masklen('10.0.0.0'::inet + i * 16, 28), ('top.b' || i % 100 || '.c' || i)::ltree, numrange(i / 4.0, i / 4.0 + 1.5)
+FROM generate_series(1, 100000) i,
+  LATERAL (SELECT i::bigint * i % 100003 / 100.0 - 500 AS x, i::bigint * 104729 % 99991 / 100.0 - 500 AS y) at;
+"""
+
+INDEXES = """
+CREATE INDEX ON sought (made);
+CREATE INDEX ON sought (day);
+CREATE INDEX ON sought (score);
+CREATE INDEX ON sought (closed);
+CREATE INDEX ON sought (code text_pattern_ops);
+CREATE UNIQUE INDEX ON sought (mail);
+CREATE INDEX ON sought USING gin (name gin_trgm_ops);
+CREATE INDEX ON sought USING gin (tenant, tags);
+CREATE INDEX ON sought USING gist (place);
+CREATE INDEX ON sought USING gist (zone);
+CREATE INDEX ON sought USING gist (network inet_ops);
+CREATE INDEX ON sought USING gist (path);
+CREATE INDEX ON sought USING gist (price);
+"""
+
+
+def rows(scale):
+    return []

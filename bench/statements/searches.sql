@@ -1,0 +1,75 @@
+-- 1 a timestamp between two instants
+SELECT sum((SELECT count(*) FROM sought WHERE made >= timestamptz '2024-01-01' + i * interval '1 day'
+  AND made < timestamptz '2024-01-01 02:00' + i * interval '1 day'))
+FROM generate_series(1, 200) i;
+
+-- 2 a date between two timestamps
+SELECT sum((SELECT count(*) FROM sought WHERE day BETWEEN date '2000-01-01' + i * interval '1 day'
+  AND date '2000-01-03' + i * interval '1 day'))
+FROM generate_series(1, 200) i;
+
+-- 3 a real between two numbers
+SELECT sum((SELECT count(*) FROM sought WHERE score BETWEEN i * 10 AND i * 10 + 2.5))
+FROM generate_series(1, 200) i;
+
+-- 4 the few that are not null
+SELECT sum((SELECT count(*) FROM sought WHERE closed IS NOT NULL AND tenant <> i))
+FROM generate_series(1, 100) i;
+
+-- 5 what a regular expression begins with
+DO $$ BEGIN FOR i IN 1..200 LOOP
+  EXECUTE format('SELECT count(*) FROM sought WHERE code ~ %L', '^' || left(md5(i::text), 3));
+END LOOP; END $$;
+
+-- 6 a citext that is computed
+SELECT sum((SELECT count(*) FROM sought WHERE mail = ('user' || i || '@example.com')::citext))
+FROM generate_series(1, 200) i;
+
+-- 7 similar names
+SELECT sum((SELECT count(*) FROM sought WHERE name % translate(left(md5('a' || i), 6) || ' ' || left(md5('b' || i), 5), '0123456789', 'ghilmnorst')))
+FROM generate_series(1, 20) i;
+
+-- 8 a similar word in names
+SELECT sum((SELECT count(*) FROM sought WHERE translate(left(md5('b' || i), 8), '0123456789', 'ghilmnorst') <% name))
+FROM generate_series(1, 20) i;
+
+-- 9 a regular expression within names
+DO $$ BEGIN FOR i IN 1..50 LOOP
+  EXECUTE format('SELECT count(*) FROM sought WHERE name ~ %L', 'abc(de|gh)' || chr(97 + i % 6));
+END LOOP; END $$;
+
+-- 10 a tenant's rows with a common tag
+SELECT sum((SELECT count(*) FROM sought WHERE tenant = i AND tags @> ARRAY[i % 7]))
+FROM generate_series(1, 100) i;
+
+-- 11 points in a box
+SELECT sum((SELECT count(*) FROM sought WHERE place <@ box(point(i, -i), point(i + 20, 20 - i))))
+FROM generate_series(1, 200) i;
+
+-- 12 the nearest points
+SELECT sum(id) FROM generate_series(1, 200) i,
+  LATERAL (SELECT id FROM sought ORDER BY place <-> point(i + 0.123, 0.4567 - i) LIMIT 10) near;
+
+-- 13 boxes that hold a point
+SELECT sum((SELECT count(*) FROM sought WHERE zone && box(point(i, i), point(i, i))))
+FROM generate_series(1, 200) i;
+
+-- 14 the network of an address
+SELECT sum((SELECT count(*) FROM sought WHERE network >>= '10.0.0.0'::inet + i * 1000))
+FROM generate_series(1, 200) i;
+
+-- 15 addresses within a network
+SELECT sum((SELECT count(*) FROM sought WHERE network <<= set_masklen('10.0.0.0'::inet + i * 1024, 22)))
+FROM generate_series(1, 200) i;
+
+-- 16 what is above a path
+SELECT sum((SELECT count(*) FROM sought WHERE path @> ('top.b' || i % 100 || '.c' || i || '.d')::ltree))
+FROM generate_series(1, 200) i;
+
+-- 17 paths that match a pattern
+SELECT sum((SELECT count(*) FROM sought WHERE path ~ ('top.b' || i || '.*')::lquery))
+FROM generate_series(1, 20) i;
+
+-- 18 ranges of decimals that hold a number
+SELECT sum((SELECT count(*) FROM sought WHERE price @> i * 10.1))
+FROM generate_series(1, 200) i;
