@@ -56,9 +56,11 @@ import Testing
   @Test func readsIndexesThatLackEntries() async throws {
     let directory = try await unpack("indexes-without-entries.tgz")
     let database = try Database.open(at: directory.path)
-    try database.execute("INSERT INTO t SELECT i, point(i, i), numrange(i, i + 1.5), '{2}' FROM generate_series(4, 999) i")
+    try database.execute(
+      "INSERT INTO t SELECT i, point(i, i), numrange(i, i + 1.5), '{2}' FROM generate_series(4, 999) i")
     let conditions = [
-      "at <@ box '((2,2),(4,4))'", "price @> 3.2", "id + 0 = 3 AND tags @> '{1}'", "name LIKE '%Öl un%'", "name % 'οδος 東京都'",
+      "at <@ box '((2,2),(4,4))'", "price @> 3.2", "id + 0 = 3 AND tags @> '{1}'", "name LIKE '%Öl un%'",
+      "name % 'οδος 東京都'",
     ]
     let questions = conditions.map { "SELECT string_agg(id::text, ' ' ORDER BY id) AS ids FROM t WHERE \($0)" }
     let expected = "ids\n2 3 4\nids\n2 3\nids\n3\nids\n1\nids\n2\n"

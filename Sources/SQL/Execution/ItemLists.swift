@@ -45,12 +45,11 @@ final class ItemLists {
     case .nothing: return []
     case .item(let item): return try list(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
     case .range(let first, let last): return ordered(try list(KeyRange(lower: first, upper: last)))
-    case .ranges(let ranges): return ordered(try lists(ranges))
+    case .ranges, .shapes: return try rows(need, most: .max).map { ordered($0) }
     case .some(let count, let items):
       var all: [Bytes] = []
       for item in items { all += try rows(.item(item), among: nil) ?? [] }
       return ordered(all, least: count)
-    case .shapes(let search): return ordered(try shapes(search))
     case .any(let parts):
       var all: [Bytes] = []
       for part in parts {
@@ -96,16 +95,16 @@ final class ItemLists {
   }
 
   /// The rows' keys of all entries in a range.
-  private func list(_ range: KeyRange, within area: ShapeSearch.Area? = nil) throws(SQLError) -> [Bytes] {
+  private func list(_ range: KeyRange) throws(SQLError) -> [Bytes] {
     let cursor = try sqlErrors { () throws(TransactionError) in try transaction.cursor(range) }
     defer { cursor.close() }
     var rows: [Bytes] = []
-    while try take(cursor, within: area, into: &rows) {}
+    while try take(cursor, into: &rows) {}
     return rows
   }
 
   /// Adds the rows' keys of the cursor's next entries; false at its end.
-  func take(
+  private func take(
     _ cursor: TransactionCursor, within area: ShapeSearch.Area? = nil, into rows: inout [Bytes]
   ) throws(SQLError) -> Bool {
     try state.services.checkInterrupt()
@@ -123,25 +122,62 @@ final class ItemLists {
     return count > 0
   }
 
-  private func lists(_ ranges: [ItemInterval], within area: ShapeSearch.Area? = nil) throws(SQLError) -> [Bytes] {
-    var (rows, left) = ([Bytes](), ranges[...])
-    while let range = try nextInterval(&left) { rows += try list(range, within: area) }
-    return rows
+  /// Where a search stands whose rows are taken as they are found.
+  struct Stream {
+    fileprivate var intervals: ArraySlice<ItemInterval> = []
+    fileprivate var cursor = ScanCursor()
+    /// Of a search for shapes: the levels that are left, and the area of the one that is read.
+    fileprivate var search: ShapeSearch?
+    fileprivate var levels: ArraySlice<ItemInterval> = []
+    fileprivate var area: ShapeSearch.Area?
+
+    /// Nil where the need is not of intervals.
+    init?(_ need: ItemNeed) {
+      switch need {
+      case .ranges(let ranges): intervals = ranges[...]
+      case .shapes(let search):
+        self.search = search
+        levels = search.levels.map { (first: search.prefix + [$0], last: search.prefix + [$0 + 1]) }[...]
+      default: return nil
+      }
+    }
+
+    mutating func close() { cursor.close() }
   }
 
-  private func shapes(_ search: ShapeSearch) throws(SQLError) -> [Bytes] {
-    var rows: [Bytes] = []
-    var levels = search.levels.map { (first: search.prefix + [$0], last: search.prefix + [$0 + 1]) }[...]
-    while let level = try nextInterval(&levels)?.lower.last {
-      let area = search.area(level)
-      rows += try lists(area.intervals, within: area)
+  /// Adds the rows of the next entries, which may be none; false at the end.
+  func readOn(_ stream: inout Stream, into rows: inout [Bytes]) throws(SQLError) -> Bool {
+    while true {
+      if let cursor = stream.cursor.current, try take(cursor, within: stream.area, into: &rows) { return true }
+      stream.cursor.rest(isLast: false)
+      // An area has few intervals: to read them is no more than to look for the next entry.
+      let next =
+        stream.area == nil
+        ? try nextInterval(&stream.intervals)
+        : stream.intervals.popFirst().map { KeyRange(lower: $0.first, upper: $0.last) }
+      if let next {
+        try sqlErrors { () throws(TransactionError) in try stream.cursor.open(next, transaction, reverse: false) }
+      } else if let search = stream.search, let level = try nextInterval(&stream.levels)?.lower.last {
+        let area = search.area(level)
+        (stream.area, stream.intervals) = (area, area.intervals[...])
+      } else {
+        return false
+      }
     }
+  }
+
+  /// The rows that a need leaves, in any order, and a row as often as it has an entry; nil if they are more than `most`.
+  func rows(_ need: ItemNeed, most: Int) throws(SQLError) -> [Bytes]? {
+    guard var stream = Stream(need) else { return try rows(need, among: nil).flatMap { $0.count <= most ? $0 : nil } }
+    defer { stream.close() }
+    var rows: [Bytes] = []
+    while try readOn(&stream, into: &rows) { if rows.count > most { return nil } }
     return rows
   }
 
   /// Takes the next of many intervals that may have entries. A look at the next entry tells which are empty; only who must
   /// remember that reads them all.
-  func nextInterval(_ left: inout ArraySlice<ItemInterval>) throws(SQLError) -> KeyRange? {
+  private func nextInterval(_ left: inout ArraySlice<ItemInterval>) throws(SQLError) -> KeyRange? {
     if transaction.isolation != .serializable, let first = left.first?.first, let end = left.last?.last {
       let next = try entry(in: KeyRange(lower: first, upper: end))
       left = left.drop { next?.lexicographicallyPrecedes($0.last) != true }

@@ -12,9 +12,8 @@ final class ItemScanSource: TableSource {
   /// Reads the table itself where the items tell nothing.
   private var whole: TableScanSource?
   private var isWhole = false
-  /// The intervals that are left of a search where a row has one entry, so that the rows are given as they are found.
-  private var intervals: ArraySlice<ItemInterval> = []
-  private var cursor: TransactionCursor?
+  /// A search where a row has one entry, so that the rows are given as they are found.
+  private var stream: ItemLists.Stream?
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
     var conditions: [(condition: ItemCondition, query: CompiledExpression)] = []
@@ -33,22 +32,18 @@ final class ItemScanSource: TableSource {
       let need = try condition.need(value) { unsafe context.host?.setting($0) }
       needs.append(lists.placed(need, condition))
     }
-    let first = conditions[0].condition
-    if needs.count == 1, case .ranges(let ranges) = needs[0], first.parts == .nested || TypeTable.isRange(first.column)
-    {
-      intervals = ranges[...]
-      return
-    }
+    if needs.count == 1, conditions[0].condition.hasIntervals { stream = ItemLists.Stream(needs[0]) }
+    if stream != nil { return }
     guard let rows = try lists.rows(.all(needs), among: nil) else {
       isWhole = true
       if whole == nil {
         var plan = plan
-        plan.path = AccessPath()
+        plan.path = AccessPath(reverse: plan.path.reverse)
         whole = unsafe try TableScanSource(state, plan, transaction: transaction)
       }
       return try whole!.open()
     }
-    found = rows
+    found = plan.path.reverse ? rows.reversed() : rows
   }
 
   override func next() throws(SQLError) -> Bool {
@@ -71,8 +66,8 @@ final class ItemScanSource: TableSource {
   override func close() {
     whole?.close()
     isWhole = false
-    cursor?.close()
-    (cursor, intervals) = (nil, [])
+    stream?.close()
+    stream = nil
     forgetRows()
   }
 
@@ -82,15 +77,10 @@ final class ItemScanSource: TableSource {
     lists.reset(unsafe transaction)
   }
 
-  /// Takes the next entries of the intervals; false at their end.
+  /// Takes the next rows of the stream; false at its end.
   private func readOn() throws(SQLError) -> Bool {
     forgetRows()
-    while true {
-      if let cursor, try lists.take(cursor, into: &found) { return true }
-      cursor?.close()
-      cursor = nil
-      guard let range = try lists.nextInterval(&intervals) else { return false }
-      cursor = try sqlErrors { () throws(TransactionError) in unsafe try transaction.cursor(range) }
-    }
+    while found.isEmpty, stream != nil, try lists.readOn(&stream!, into: &found) {}
+    return !found.isEmpty
   }
 }

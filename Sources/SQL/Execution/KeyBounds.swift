@@ -40,6 +40,7 @@ final class KeyBounds {
   private let single: [CompiledExpression]?
   private let lower: End?
   private let upper: End?
+  private let otherEnds: [(end: End, isLower: Bool)]
   private let skipsNulls: Bool
   private let overlapped: CompiledExpression?
   /// What an interval is made of: the equal columns, and what comes after them at either end.
@@ -69,6 +70,7 @@ final class KeyBounds {
     self.single = single.count == equal.count ? single : nil
     lower = try path.lower.map { (b) throws(SQLError) in try End(b) }
     upper = try path.upper.map { (b) throws(SQLError) in try End(b) }
+    otherEnds = try path.otherEnds.map { (other) throws(SQLError) in (try End(other.bound), other.isLower) }
     skipsNulls = path.skipsNulls
     overlapped = try path.overlapped.map { (value) throws(SQLError) in try CompiledExpression(value) }
   }
@@ -153,6 +155,18 @@ final class KeyBounds {
     unsafe end.append(KeyCodec.present + 1)
     if let lower, !(try narrow(lower, isLower: true, column, frame, &context)) { return false }
     if let upper, !(try narrow(upper, isLower: false, column, frame, &context)) { return false }
+    for (other, isLower) in otherEnds {
+      let (first, last) = unsafe (start.array, end.array)
+      guard try narrow(other, isLower: isLower, column, frame, &context) else { return false }
+      if unsafe start.bytes.lexicographicallyPrecedes(first) {
+        unsafe start.removeAll()
+        unsafe start.append(first)
+      }
+      if unsafe last.lexicographicallyPrecedes(end.bytes) {
+        unsafe end.removeAll()
+        unsafe end.append(last)
+      }
+    }
     return true
   }
 

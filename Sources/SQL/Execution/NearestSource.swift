@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -6,6 +7,16 @@ internal import Values
 /// The rows by their distance from a value. The index is searched ever further around it; a row is given when no row that is still
 /// missed can be nearer. The last search reads the table, which alone has the rows without a distance.
 final class NearestSource: TableSource {
+  private struct Row {
+    /// As a number in the same order; null is further than all distances.
+    let rank: UInt64
+    let key: Bytes
+
+    static func rank(_ distance: Double) -> UInt64 {
+      distance.isNaN ? .max - 1 : distance > 0 ? distance.bitPattern : 0
+    }
+  }
+
   private let order: NearestOrder
   private let query: CompiledExpression
   private let distance: CompiledExpression
@@ -16,10 +27,11 @@ final class NearestSource: TableSource {
   private let keys = Arena(initialBytes: 4096)
   private var seen: Set<[UInt8]> = []
   private var newlySeen = 0
-  /// Rows that pass the filter and are not given yet, the nearest last. Null is further than all distances.
-  private var waiting: [(distance: Double?, key: Bytes)] = []
+  /// Rows that pass the filter and are not given yet. Of `far` ones, which are not sorted, none is nearer than a `waiting` one.
+  private var waiting: ArraySlice<Row> = []
+  private var far: [Row] = []
   /// All rows that are nearer have been seen; nil when all rows have.
-  private var reach: Double?
+  private var reach: UInt64?
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
     order = plan.path.nearest!
@@ -34,39 +46,55 @@ final class NearestSource: TableSource {
     close()
     let value = unsafe try query.value(frame, &context)
     surroundings = try Surroundings(order.item.parts, column: order.item.column, around: value, radius: radius)
-    reach = -.infinity
+    reach = 0
   }
 
   override func next() throws(SQLError) -> Bool {
-    while let reach, waiting.last?.distance.map({ $0 < reach }) != true { try searchOn() }
-    guard let key = waiting.popLast()?.key else { return false }
+    while let reach, waiting.first.map({ $0.rank < reach }) != true { try searchOn() }
+    if waiting.isEmpty { try sort(far.count) }
+    guard let key = waiting.popFirst()?.key else { return false }
     if reach != nil { radius = surroundings?.radius }
     _ = try read(key, isCertain: true)
     return true
   }
 
   override func close() {
-    (seen, newlySeen, waiting, reach) = ([], 0, [], nil)
+    (seen, newlySeen, waiting, far, reach) = ([], 0, [], [], nil)
     keys.reset()
   }
 
   private func searchOn() throws(SQLError) {
     lists.reset(unsafe transaction)
     let before = seen.count
+    far += waiting
     if let search = surroundings?.wider(found: before, new: newlySeen),
-      let rows = try lists.rows(lists.placed(search.need, order.item), among: nil), rows.count <= order.mostRows
+      let rows = try lists.rows(lists.placed(search.need, order.item), most: order.mostRows)
     {
       for key in rows where seen.insert(key.array).inserted { if try read(key) { try keep(key) } }
-      reach = search.distance
+      reach = Row.rank(search.distance)
     } else {
       try readTable()
       reach = nil
     }
     newlySeen = seen.count - before
-    try Interruption.sort(&waiting) { a, b in
-      guard let nearer = b.distance else { return false }
-      return a.distance.map { ValueOrder.compareDoubles($0, nearer) > 0 } ?? true
+    try sort(reach == nil ? Self.firstRows : far.count)
+  }
+
+  /// So many are mostly more than are asked for.
+  private static let firstRows = 256
+
+  /// Lets about `count` of the far rows wait, the nearest, in their order.
+  private func sort(_ count: Int) throws(SQLError) {
+    var split = 0
+    if far.count > 8 * count {
+      // Of every so-manyth row the least has about so many before it.
+      let bound = stride(from: 0, to: far.count, by: count).lazy.map { self.far[$0].rank }.min() ?? 0
+      split = far.partition { $0.rank <= bound }
     }
+    var near = Array(far[split...])
+    far.removeLast(near.count)
+    try near.sortUnlessStopped { $0.rank < $1.rank }
+    waiting = near[...]
   }
 
   private func readTable() throws(SQLError) {
@@ -97,6 +125,6 @@ final class NearestSource: TableSource {
   /// Lets the row in the frame wait for its turn.
   private func keep(_ key: Bytes) throws(SQLError) {
     let value = unsafe try distance.value(frame, &context)
-    waiting.append((value.isNull ? nil : value.double, keys.copy(key)))
+    far.append(Row(rank: value.isNull ? .max : Row.rank(value.double), key: keys.copy(key)))
   }
 }

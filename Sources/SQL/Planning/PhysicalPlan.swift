@@ -81,6 +81,8 @@ package struct AccessPath: Sendable {
   /// Conditions on the column after those.
   package var lower: RangeBound?
   package var upper: RangeBound?
+  /// More of them: which is the narrowest shows when it runs. Their conditions stay filters.
+  package var otherEnds: [(bound: RangeBound, isLower: Bool)] = []
   /// Without other bounds: the entries whose first column is null are left out.
   package var skipsNulls = false
   /// Conditions on the parts of an index's columns, which are all to hold.

@@ -77,9 +77,13 @@ extension Planner {
       let count = Double(elementCount(array) ?? 10)
       return min(1, count / max(distinctValues(subject) ?? 200, 1))
     case .quantified: return 0.05
-    case .call(let function, _):
+    case .call(let function, let operands):
       if case .like? = function.intrinsic { return 0.05 }
-      if let symbol = function.symbol, ["&&", "@>", "<@", "<<=", ">>=", "~="].contains(symbol) { return 0.01 }
+      if TextBeginning(function) != nil { return 0.05 }
+      if let symbol = function.symbol, ["&&", "@>", "<@", "~="].contains(symbol) { return 0.01 }
+      if let symbol = function.symbol, operands.contains(where: { ItemClass.nested.serves(symbol, $0.type.id) }) {
+        return 0.01
+      }
       return 0.33
     default: return 0.33
     }

@@ -94,6 +94,9 @@ extension ItemCondition {
       })
   }
 
+  /// Whether a row has one entry, in intervals whose rows can be given as they are found.
+  var hasIntervals: Bool { parts == .nested || parts == .shapes || parts == .spans && TypeTable.isRange(column) }
+
   var queryType: TypeID { isOfAny ? query.type.element ?? query.type.id : query.type.id }
 }
 

@@ -172,7 +172,7 @@ extension Planner {
     }
   }
   private func isConstant(_ path: AccessPath) -> Bool {
-    path.equal.allSatisfy { isConstant($0) }
+    path.equal.allSatisfy { isConstant($0) } && path.otherEnds.allSatisfy { isConstant($0.bound.expression) }
       && [path.lower, path.upper].allSatisfy { $0.map { isConstant($0.expression) } ?? true }
   }
 
@@ -183,6 +183,7 @@ extension Planner {
     let isWhole = part.equal.count == path.equal.count
     if !isWhole || !(path.lower.map { isConstant($0.expression) } ?? true) { part.lower = nil }
     if !isWhole || !(path.upper.map { isConstant($0.expression) } ?? true) { part.upper = nil }
+    part.otherEnds = path.otherEnds.filter { isWhole && isConstant($0.bound.expression) }
     return part
   }
 

@@ -5,6 +5,7 @@ internal import Values
 // 1. Entries of an index that are equal in its own columns lie in the order of the primary key.
 // 2. A column that an equality fixes is in every order, and so is whatever follows columns that tell all rows apart.
 // 3. The intervals of a list (`a IN (3, 1)`) are read in the order of their keys.
+// 4. Rows that are found by their items come in the table's own order, unless they are given interval by interval.
 
 extension Planner {
   /// The keys of an index (nil: of the table itself), and behind them those of the primary key that conditions can bound.
@@ -18,9 +19,8 @@ extension Planner {
   /// As much of `wanted` as the path's rows are in the order of, and then the path's other keys.
   func order(of scan: TableScan, _ path: AccessPath, wanted: [SortKey]) -> [SortKey] {
     if let nearest = path.nearest { return path.reverse ? [] : [SortKey(nearest.distance)] }
-    // Items come in their own order, and each row once.
-    if !path.items.isEmpty || path.isPoint && wanted.isEmpty { return [] }
-    let keys = OrderedKeys(self, scan, path)
+    if path.items.contains(where: \.hasIntervals) || path.isPoint && wanted.isEmpty { return [] }
+    let keys = OrderedKeys(self, scan, path.items.isEmpty ? path : AccessPath(reverse: path.reverse))
     var order: [SortKey] = []
     var next = 0
     for want in wanted {

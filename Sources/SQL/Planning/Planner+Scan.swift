@@ -73,7 +73,9 @@ extension Planner {
     for index in scan.table.indexes where index.hasItems || index.beginsNested {
       if let found = itemPath(scan, index, conditions, own) {
         paths.append(found)
-      } else if limit != nil, let key = wanted.first, let found = nearestPath(scan, index, key, conditions, own) {
+      } else if limit != nil, let key = wanted.first, !paths.contains(where: { mayHaveFew($0.path, own) }),
+        let found = nearestPath(scan, index, key, conditions, own)
+      {
         paths.append(found)
       }
     }
@@ -98,6 +100,8 @@ extension Planner {
             taken = min(resulting, max(limit, 1) + group - 1)
             weight *= min(1, taken / max(resulting, 1))
             weight = min(paths[place].weight, weight + unevenness(of: paths[place], among: paths, total))
+            // Lists are read whole before their first row.
+            if !paths[place].path.items.isEmpty { weight += resulting * Cost.indexRow }
           }
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
         } else if let limit, resulting > limit {
@@ -120,6 +124,13 @@ extension Planner {
   private func unevenness(of path: Candidate, among paths: [Candidate], _ total: Double) -> Double {
     guard paths.count > 1, let count = path.filter?.conjuncts.count else { return 0 }
     return paths.contains { $0.filter?.conjuncts.count ?? 0 < count } ? min(total / 20, 2000) : 0
+  }
+
+  /// Whether the path's rows lie between ends that are not known yet. If they are few, a search for the nearest of them by
+  /// another index ends by reading the table.
+  private func mayHaveFew(_ path: AccessPath, _ own: SlotSet) -> Bool {
+    (path.lower != nil || path.upper != nil)
+      && path.conditions.contains { $0.hasParameter || $0.hasSubplan || !slots($0).isSubset(of: own) }
   }
 
   /// A way to read a table, what is left to be tested, and its cost: as it is, and for comparing it with others.
@@ -263,17 +274,19 @@ extension Planner {
         bound.further = Array(bound.further.prefix(next.count))
         return bound
       }
-      for condition in matching where path.overlapped == nil {
+      func add(_ bound: RangeBound, _ condition: KeyCondition, isLower: Bool) {
+        let bound = shortened(bound, condition)
+        guard (isLower ? path.lower : path.upper) == nil else { return path.otherEnds.append((bound, isLower)) }
+        if isLower { path.lower = bound } else { path.upper = bound }
+        if condition.isExact { used.append(condition.conjunct) }
+      }
+      for condition in matching.filter(\.isExact) + matching.filter({ !$0.isExact }) where path.overlapped == nil {
         switch condition.kind {
-        case .lower(let bound) where path.lower == nil:
-          path.lower = shortened(bound, condition)
-          if condition.isExact { used.append(condition.conjunct) }
-        case .upper(let bound) where path.upper == nil:
-          path.upper = shortened(bound, condition)
-          if condition.isExact { used.append(condition.conjunct) }
-        case .prefix(let lower, let upper) where path.lower == nil && path.upper == nil:
-          path.lower = lower
-          path.upper = upper
+        case .lower(let bound): add(bound, condition, isLower: true)
+        case .upper(let bound): add(bound, condition, isLower: false)
+        case .prefix(let lower, let upper):
+          add(lower, condition, isLower: true)
+          if let upper { add(upper, condition, isLower: false) }
         case .overlaps(let value) where path.lower == nil && path.upper == nil && combinations == 1:
           guard let operators = path.index?.exclusion, place == operators.count - 1, operators[place] == "&&",
             TypeTable.isRange(key.type.id), !key.descending, path.equal.allSatisfy(\.isSingle)

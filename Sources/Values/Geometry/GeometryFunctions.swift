@@ -21,7 +21,7 @@ extension Arguments {
 }
 
 extension Arena {
-  fileprivate func value(_ point: Point) -> Value { Geometry.value([point], self) }
+  fileprivate func value(_ point: Point) -> Value { Geometry.value([point.x, point.y], self) }
   fileprivate func value(_ box: Box) -> Value { Geometry.value([box.high, box.low], self) }
   fileprivate func value(_ segment: Segment) -> Value { Geometry.value([segment.start, segment.end], self) }
   fileprivate func value(_ circle: Circle) -> Value {

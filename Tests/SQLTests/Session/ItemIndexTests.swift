@@ -37,6 +37,22 @@ import Testing
     #expect(session.lines("SELECT count(*) FROM page WHERE words @@ 'w7'") == ["count", "20"])
   }
 
+  /// The newest rows with a rare tag come from the index, unsorted; those with a common one from the table's end.
+  @Test func rowsComeInTheOrderOfTheTable() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      Self.table + "INSERT INTO page (id, tags) SELECT i, ARRAY[i % 1000, -1] FROM generate_series(1, 5000) i; ANALYZE")
+    func newest(_ tags: String) -> String { "SELECT id FROM page WHERE tags @> \(tags) ORDER BY id DESC LIMIT 3" }
+    let plans = ["'{7}'", "'{-1}'"].map { session.lines("EXPLAIN " + newest($0)).joined() }
+    #expect(plans[0].contains("Backward using page_tags") && !plans[0].contains("Sort"), "\(plans[0])")
+    #expect(plans[1].contains("Backward using page_pkey"), "\(plans[1])")
+    #expect(session.lines(newest("'{7}'")) == ["id", "4007", "3007", "2007"])
+    // Items that tell nothing: the table is read in their place.
+    let all = "SELECT id FROM page WHERE tags @> (SELECT '{}'::int[]) ORDER BY id DESC"
+    #expect(session.lines("EXPLAIN " + all).joined().contains("Backward using page_tags"))
+    #expect(session.lines(all).prefix(3) == ["id", "5000", "4999"])
+  }
+
   /// The same writes to a table with and to one without indexes: they answer the same.
   @Test(arguments: [1, 2, 3] as [UInt64])
   func everyWriteKeepsTheIndex(_ seed: UInt64) throws {
@@ -76,8 +92,10 @@ import Testing
         #"extra @> '{"a": \#(pick(4))}'"#, #"extra @> '{"b": ["x"]}'"#, #"extra @> '"a"'"#, "extra @> '[]'",
         "extra ? 'a'", "extra ?| '{a, b}'", "extra ?& '{a, b}'", "extra ?& '{}'",
       ].randomElement(using: &random)!
-      let found = ["page", "bare"].map { session.lines("SELECT id FROM \($0) WHERE \(condition) ORDER BY id") }
-      #expect(found[0] == found[1], "\(condition)")
+      for order in ["id", "id DESC LIMIT 3"] {
+        let found = ["page", "bare"].map { session.lines("SELECT id FROM \($0) WHERE \(condition) ORDER BY \(order)") }
+        #expect(found[0] == found[1], "\(condition) ORDER BY \(order)")
+      }
     }
   }
 

@@ -6,11 +6,13 @@ import Testing
 @Suite struct SearchIndexTests {
   /// The same rows in `found`, which has the index, and in `bare`.
   private struct Twins {
+    let database: TestSQL
     let session: SQLSession
     var helped = 0
 
     init(_ type: String, index: String, _ values: [String], seed: UInt64) throws {
-      session = try TestSQL().session()
+      database = try TestSQL()
+      session = database.session()
       let rows = values.enumerated().map { "(\($0), \($1))" }.joined(separator: ", ")
       let said = session.lines(
         """
@@ -92,6 +94,15 @@ import Testing
     let late = "(SELECT 2990)"
     twins.compare("SELECT v <-> '(7, 7)' FROM $ ORDER BY 1 OFFSET \(late) LIMIT (SELECT 20)", seed: 1)
     #expect(twins.helped == 1)
+    // From afar the table is read, and sorted in parts.
+    for skipped in [0, 100, 700] {
+      twins.compare(
+        "SELECT v <-> '(-9000, 20)' FROM $ ORDER BY 1 OFFSET (SELECT \(skipped)) LIMIT (SELECT 400)", seed: 1)
+    }
+    #expect(twins.helped == 4)
+    // The rows before an id may be very few.
+    twins.compare("SELECT v <-> '(7, 7)' FROM $ WHERE id < (SELECT 9) ORDER BY 1 LIMIT 2", seed: 1)
+    #expect(twins.helped == 4)
   }
 
   @Test(arguments: ["USING gist (v inet_ops)", "(v)"], [1, 2] as [UInt64])
@@ -200,10 +211,38 @@ import Testing
     var twins = try Twins(type, index: "(v)", values, seed: 1)
     for number in numbers + (other == "real" ? [] : ["1e300", "-1e300", "1e-300"]) {
       for symbol in ["=", "<", "<=", ">", ">="] {
-        twins.compare("SELECT id FROM $ WHERE v \(symbol) (SELECT '\(number)'::\(other)) ORDER BY id + 0", seed: 1)
+        // Between two ends few rows are expected.
+        let end = symbol.hasPrefix("<") ? "v >= (SELECT '-Infinity'::\(type))" : "v <= (SELECT 'NaN'::\(type))"
+        twins.compare(
+          "SELECT id FROM $ WHERE v \(symbol) (SELECT '\(number)'::\(other)) AND \(end) ORDER BY id", seed: 1)
       }
     }
     #expect(twins.helped >= 40)
+  }
+
+  /// Whichever end stands first, and whichever way the index runs: no row is read beyond the narrowest.
+  @Test(arguments: ["(v)", "(v DESC)"])
+  func theNarrowestEndsCount(_ index: String) throws {
+    let values = (0..<2000).map { "timestamp '2020-01-01' + \($0) * interval '1 hour'" }
+    var twins = try Twins("timestamp", index: index, values, seed: 1)
+    let wide = "v < now() AND v >= (SELECT timestamp '2000-01-01')"
+    let narrow =
+      "v > (SELECT timestamptz '2020-01-02') AND v < (SELECT timestamp '2020-01-02 05:00') AND v <= '2021-01-01'"
+    for condition in ["\(wide) AND \(narrow)", "\(narrow) AND \(wide)"] {
+      twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id", seed: 1)
+      // What was read shows in what conflicts with it.
+      for (added, isRead) in [("2020-01-01 22:30", false), ("2020-01-02 01:30", true), ("2020-01-02 06:30", false)] {
+        let (reader, writer) = (twins.session, twins.database.session())
+        _ = reader.lines("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM found WHERE \(condition)")
+        _ = writer.lines(
+          "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM found WHERE id = -1; INSERT INTO found VALUES (-2, '\(added)'); COMMIT"
+        )
+        let said = reader.lines("INSERT INTO found VALUES (-1, NULL); COMMIT")
+        #expect(said.contains { $0.contains("40001") } == isRead, "\(added): \(said)")
+        _ = reader.lines("ROLLBACK") + reader.lines("DELETE FROM found WHERE id < 0")
+      }
+    }
+    #expect(twins.helped == 2)
   }
 
   @Test func rangesOfDecimalsAreFound() throws {
