@@ -39,7 +39,7 @@ extension Planner {
     return holds(part, where: slot, is: end)
   }
 
-  private func holds(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> Bool {
+  func holds(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> Bool {
     let known = part.rewritten { $0.columnSlot == slot ? .constant(value, $0.type) : $0 }
     var context = EvaluationContext(arena: Arena(initialBytes: 256), format: binder.resolver.format)
     return known.folded(&context).constantValue == .bool(true)
@@ -59,6 +59,13 @@ extension TypedExpression {
     if let slot = left.orderedColumn, let value = right.constantValue { return (comparison, slot, value) }
     if let slot = right.orderedColumn, let value = left.constantValue { return (comparison.flipped, slot, value) }
     return nil
+  }
+
+  /// The column of `column <> constant` or `column NOT IN (constants)`.
+  var deniedColumn: FrameSlot? {
+    if let (comparison, slot, _) = comparedColumn { return comparison == .notEqual ? slot : nil }
+    guard case .inList(let subject, let list, _, true) = node, list.count <= 100, goesByOrder else { return nil }
+    return subject.orderedColumn
   }
 
   /// The few values that the condition leaves a column.

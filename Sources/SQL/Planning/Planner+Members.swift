@@ -48,6 +48,7 @@ extension Planner {
       return
     }
     let left = places(conditions, scan, table, map)
+    let denials = map.strategy == .list ? denials(conditions, scan, table) : nil
     var pruning: Int?
     if let later = self.pruning(conditions, scan, table, map), !isConstant(later.path) {
       pruning = plan.pruning.count
@@ -55,6 +56,11 @@ extension Planner {
     }
     for place in left?.sorted() ?? Array(map.partitions.indices) {
       guard let child = binder.catalog.tables[map.partitions[place]] else { continue }
+      if let (slot, tests) = denials, case .list(let values)? = child.bound, values.count <= 32,
+        values.allSatisfy({ value in tests.contains { !holds($0, where: slot, is: value) } })
+      {
+        continue
+      }
       let own = pruning.map { [PartitionTest(pruning: $0, place: place)] } ?? []
       collect(child, scan, conditions, tests + own, &plan, &leaves)
     }
@@ -120,6 +126,18 @@ extension Planner {
     if map.strategy == .hash, path.equal.count < parts.count { return nil }
     let others = path.conditions.reduce(into: SlotSet()) { $0.formUnion(slots($1)) }.subtracting(own)
     return PartitionPruning(map: map, path: path, isInitial: others.isEmpty)
+  }
+
+  /// The conditions that say which constants the partition key is not, as no interval does: `state <> 'done'`.
+  private func denials(
+    _ conditions: [TypedExpression], _ scan: TableScan, _ table: TableDescriptor
+  ) -> (slot: FrameSlot, tests: [TypedExpression])? {
+    guard let number = table.partitionKey?.parts.first?.column, let column = scan.table.column(number, of: table) else {
+      return nil
+    }
+    let slot = scan.base + column - 1
+    let tests = conditions.filter { $0.deniedColumn == slot }
+    return tests.isEmpty ? nil : (slot, tests)
   }
 
   /// The places of the partitions that constants leave; nil: all.

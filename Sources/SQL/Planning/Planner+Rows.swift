@@ -308,12 +308,12 @@ extension Planner {
       let read = needed.union(slots(above))
       let planned = parts.map { part -> (plan: PlanNode, columns: [TypedExpression]) in
         let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
-        let pushed = below.map { substitute($0, map) }
+        let (rows, pushed) = settled(part.plan, below.map { substitute($0, map) }, after: part.columns)
         let columns = zip(operation.slots, part.columns).map { slot, column in
           read.contains(slot) || !operation.all || !isMovable || column.hasSubplan
             ? column : .constant(.null, column.type)
         }
-        return (plan(part.plan, needed: slots(columns).union(slots(pushed)), filters: pushed), columns)
+        return (plan(rows, needed: slots(columns).union(slots(pushed)), filters: pushed), columns)
       }
       let rows = planned.reduce(0) { $0 + $1.plan.rows }
       let cost = planned.reduce(0) { $0 + $1.plan.cost } + rows * 0.1

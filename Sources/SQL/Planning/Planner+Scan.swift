@@ -142,7 +142,8 @@ extension Planner {
     guard !index.hasItems else { return false }
     guard index.predicate == nil, let column = index.keys.first?.column else { return true }
     let slot = scan.base + column - 1
-    return wanted?.expression.columnSlot == slot || keys.contains { $0.subject.withoutRelabel.columnSlot == slot }
+    return wanted?.expression.withoutRelabel.columnSlot == slot
+      || keys.contains { $0.subject.withoutRelabel.columnSlot == slot }
   }
 
   func scanPlan(_ scan: TableScan, _ path: AccessPath, _ filter: TypedExpression?, needed: SlotSet) -> ScanPlan {

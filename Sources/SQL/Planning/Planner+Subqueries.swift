@@ -21,6 +21,23 @@ extension Planner {
     return PlanNode(.gate(rows, once), rows: rows.rows, startup: rows.startup, cost: rows.cost, order: rows.order)
   }
 
+  /// Rows and the filters for them, where columns in those have been replaced by what they are computed of. A constant among
+  /// that, as in `SELECT 'order' AS kind … UNION ALL …`, may decide a filter before any row is read.
+  func settled(
+    _ input: LogicalPlan, _ filters: [TypedExpression], after columns: some Sequence<TypedExpression>
+  ) -> (input: LogicalPlan, filters: [TypedExpression]) {
+    guard !filters.isEmpty, columns.contains(where: { !$0.contains(\.isColumn) }) else { return (input, filters) }
+    var (once, others) = ([TypedExpression](), [TypedExpression]())
+    for part in filters.flatMap({ $0.hasSubplan ? [$0] : parts(of: $0) }) where part.constantValue != .bool(true) {
+      if part.contains(\.isColumn) || part.hasSubplan || part.callsVolatile {
+        others.append(part)
+      } else {
+        once.append(part)
+      }
+    }
+    return (TypedExpression.conjunction(once).map { .filter(input, $0) } ?? input, others)
+  }
+
   func withoutExistence(
     _ input: LogicalPlan, _ condition: TypedExpression
   ) -> (tree: LogicalPlan, plain: [TypedExpression]) {

@@ -402,7 +402,8 @@ final class Planner {
     let inner = needed.union(slots(kept.map(\.expression))).union(slots(above)).subtracting(computed)
     let isOwn = wanted.contains { !slots($0.expression).isDisjoint(with: computed) }
     let order = isOwn ? self.order(wanted, below: own) : wanted
-    var child = plan(input, needed: inner, filters: below, wanted: order, limit: limit)
+    let (rows, pushed) = settled(input, below, after: own.values)
+    var child = plan(rows, needed: inner, filters: pushed, wanted: order, limit: limit)
     // Above, the order is known by what is computed here.
     if isOwn { child.order = Array(wanted.prefix(Planner.shared(child.order, order))) }
     if kept.isEmpty { return filtered(child, above) }
