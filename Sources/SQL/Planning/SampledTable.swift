@@ -119,6 +119,12 @@ final class SampledTable {
       guard function.comparison(subject.type.id, subject.type.id) == .equal else { return nil }
       let values = list.compactMap { value($0, like: subject) }
       return values.count == list.count ? column(subject)?.rows(among: values) : nil
+    case .quantified(let subject, let array, let function, false) where array.elementCount ?? .max <= 256:
+      guard let element = array.type.element, function.comparison(subject.type.id, element) == .equal,
+        ValueOrder(element) == ValueOrder(subject.type.id), let list = array.constantValue?.value(in: arena),
+        !list.isNull, let values = try? ArrayView(list.bytes).values
+      else { return nil }
+      return column(subject)?.rows(among: values.filter { !$0.isNull })
     default: return nil
     }
   }
