@@ -207,7 +207,7 @@ final class ItemLists {
     case .ranges(let ranges):
       return try estimate(.any(ranges.map { .range($0.first, $0.last) }))
     case .some(let count, let items): return try estimate(.any(items.map { .item($0) })) / count
-    // Only shapes are searched beside shapes: all are read.
+    // To count them is to read them.
     case .shapes: return 0
     case .any(let parts):
       var sum = 0

@@ -74,7 +74,8 @@ final class NearestSource: TableSource {
       reach = Row.rank(search.distance)
     } else {
       try readTable()
-      reach = nil
+      // It may have begun too wide.
+      (reach, radius) = (nil, nil)
     }
     newlySeen = seen.count - before
     try sort(reach == nil ? Self.firstRows : far.count)

@@ -202,6 +202,21 @@ import Testing
     #expect(twins.helped >= 40)
   }
 
+  /// 02:30 of the night that has none is an hour after 01:30, and of the night that has two it is the later.
+  @Test(arguments: [
+    "v >= timestamptz '2024-03-31 01:15+00' AND v < '2024-04-01'",
+    "v <= timestamptz '2024-03-31 01:45+00' AND v > '2024-03-30'",
+    "v >= timestamptz '2024-10-27 00:45+00' AND v < '2024-10-28'",
+  ])
+  func timesThatClocksSkipOrRepeatAreFound(_ condition: String) throws {
+    let nights = ["2024-03-31", "2024-10-27"].flatMap { day in (1...3).map { "'\(day) 0\($0):30'" } }
+    let others = (0..<1000).map { "timestamp '2000-01-01' + \($0) * interval '1 day'" }
+    var twins = try Twins("timestamp", index: "(v)", nights + others, seed: 1)
+    _ = twins.session.lines("SET TIME ZONE 'Europe/Berlin'")
+    twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id", seed: 1)
+    #expect(twins.helped == 1)
+  }
+
   @Test(arguments: [("real", "float8"), ("float8", "real")])
   func fractionsOfTheOtherWidthAreFound(_ type: String, _ other: String) throws {
     let numbers = [
@@ -290,6 +305,7 @@ import Testing
   @Test(arguments: [
     ("(v)", "v ~ '^ab1|Z'"), ("(v)", "v ~ '(?n)^ab1'"), ("(v)", "v ~ '(?i)^ab1'"), ("(v)", "v ~ '^ab12*'"),
     ("(v)", "v ~ 'ab1'"), ("(v)", "v !~ '^ab'"), ("(v)", "v ILIKE 'ab1%'"),
+    ("USING gin (v gin_trgm_ops)", "v ~* 'SHIP'"),
     ("(id) WHERE v = ANY ('{ab1, ab2}')", "v = 'ab1' OR v = 'ab3'"),
     ("(id) WHERE v IN ('ab1', 'ab2')", "v = ANY ('{ab3, ab1}')"),
     ("(id) WHERE v IN ('ab1', 'ab2')", "v <> ALL ('{ab1}')"),
@@ -300,7 +316,7 @@ import Testing
   }
 
   private static let texts =
-    (0..<1200).map { "'\($0 < 30 ? "ab" : "x")\($0)'" } + ["'AB12'", "'1-a'", "'1-A'", "E'Z\\nab1'", "NULL"]
+    (0..<1200).map { "'\($0 < 30 ? "ab" : "x")\($0)'" } + ["'AB12'", "'1-a'", "'1-A'", "'ſhip'", "E'Z\\nab1'", "NULL"]
 
   /// Two who each look for what is near, and add a point: they conflict where one adds what the other has looked for.
   @Test(arguments: [true, false])
