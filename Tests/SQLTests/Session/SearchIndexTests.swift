@@ -305,7 +305,7 @@ import Testing
   @Test(arguments: [
     ("(v)", "v ~ '^ab1|Z'"), ("(v)", "v ~ '(?n)^ab1'"), ("(v)", "v ~ '(?i)^ab1'"), ("(v)", "v ~ '^ab12*'"),
     ("(v)", "v ~ 'ab1'"), ("(v)", "v !~ '^ab'"), ("(v)", "v ILIKE 'ab1%'"),
-    ("USING gin (v gin_trgm_ops)", "v ~* 'SHIP'"),
+    ("USING gin (v gin_trgm_ops)", "v ~* 'Ship'"),
     ("(id) WHERE v = ANY ('{ab1, ab2}')", "v = 'ab1' OR v = 'ab3'"),
     ("(id) WHERE v IN ('ab1', 'ab2')", "v = ANY ('{ab3, ab1}')"),
     ("(id) WHERE v IN ('ab1', 'ab2')", "v <> ALL ('{ab1}')"),
