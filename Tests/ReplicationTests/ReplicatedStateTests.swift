@@ -5,6 +5,7 @@ import Log
 import Paxos
 import Platform
 import Replication
+import Simulation
 import Synchronization
 import Testing
 
@@ -44,6 +45,8 @@ final class NumberState: StateMachine, ReplicatedState {
   /// What was delivered and discarded, in order.
   let events = Mutex<[String]>([])
   let isLeading = Atomic(false)
+  /// While it is set, a delivery waits.
+  let isHeldUp = Atomic(false)
   private let directory: String
 
   init(_ directory: String) { self.directory = directory }
@@ -53,6 +56,7 @@ final class NumberState: StateMachine, ReplicatedState {
 
   func deliver(_ group: ChosenGroup) throws(CommitError) {
     events.withLock { $0.append("deliver \(group.firstVersion)") }
+    while isHeldUp.load(ordering: .acquiring) { usleep(1000) }
     let hash = Hash128(of: group.payload).low
     contents.withLock { contents in
       contents.number = contents.number &* 31 &+ hash
@@ -105,31 +109,50 @@ final class NumberState: StateMachine, ReplicatedState {
     var logs: [ReplicatedLog] = []
     let notes = Mutex<[String]>([])
 
-    init(_ count: Int, digestNanoseconds: UInt64 = 20_000_000) throws {
-      let ids = (1...UInt64(count)).map { NodeID($0) }
-      let configuration = try Configuration(epoch: 1, voters: ids)
-      for id in ids {
-        let path = "\(directory)/\(id.rawValue)"
+    private let configuration: Configuration
+    private let digestNanoseconds: UInt64
+    private let disks: [any Disk]
+
+    init(_ count: Int, digestNanoseconds: UInt64 = 20_000_000, disks: [any Disk]? = nil) throws {
+      configuration = try Configuration(epoch: 1, voters: (1...UInt64(count)).map { NodeID($0) })
+      self.digestNanoseconds = digestNanoseconds
+      self.disks = disks ?? Array(repeating: LinuxDisk(), count: count)
+      for place in 0..<count {
+        let path = "\(directory)/\(place + 1)"
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        let members = Members(node: id, cluster: ClusterID(high: 1, low: 2), founding: configuration)
-        var logOptions = smallLog()
-        logOptions.seed = id.rawValue
-        logOptions.newNode = id.rawValue
-        var options = ReplicatedLogOptions()
-        options.seed = id.rawValue
-        options.digestNanoseconds = digestNanoseconds
-        options.transferReserveSizeBytes = 0
-        options.note = { [weak self] text in self?.notes.withLock { $0.append("node \(id.rawValue): \(text)") } }
-        let state = NumberState(path)
-        let log = try ReplicatedLog(
-          log: Log.open(path + "/db", disk: LinuxDisk(), options: logOptions), members: members,
-          applied: (Slot.zero, Version.zero), disk: LinuxDisk(), clock: LinuxClock(),
-          transport: network.transport(for: id), state: state, options: options)
-        states.append(state)
-        logs.append(log)
-        network.attach(log, as: id)
-        log.start(delivering: state)
+        states.append(NumberState(path))
+        logs.append(try start(place))
       }
+    }
+
+    /// Starts a node again with an empty state, which takes nothing until it is let go.
+    func restartHeldUp(_ place: Int) throws {
+      network.detach(NodeID(UInt64(place) + 1))
+      logs[place].close()
+      try logs[place].log.close()
+      states[place] = NumberState("\(directory)/\(place + 1)")
+      states[place].isHeldUp.store(true, ordering: .releasing)
+      logs[place] = try start(place)
+    }
+
+    private func start(_ place: Int) throws -> ReplicatedLog {
+      let (id, disk) = (NodeID(UInt64(place) + 1), disks[place])
+      let members = Members(node: id, cluster: ClusterID(high: 1, low: 2), founding: configuration)
+      var logOptions = smallLog()
+      logOptions.seed = id.rawValue
+      logOptions.newNode = id.rawValue
+      var options = ReplicatedLogOptions()
+      options.seed = id.rawValue
+      options.digestNanoseconds = digestNanoseconds
+      options.transferReserveSizeBytes = 0
+      options.note = { [weak self] text in self?.notes.withLock { $0.append("node \(id.rawValue): \(text)") } }
+      let path = disk is LinuxDisk ? "\(directory)/\(id.rawValue)/db" : "/db"
+      let log = try ReplicatedLog(
+        log: Log.open(path, disk: disk, options: logOptions), members: members, applied: (Slot.zero, Version.zero),
+        disk: disk, clock: LinuxClock(), transport: network.transport(for: id), state: states[place], options: options)
+      network.attach(log, as: id)
+      log.start(delivering: states[place])
+      return log
     }
 
     func close() {
@@ -250,6 +273,39 @@ final class NumberState: StateMachine, ReplicatedState {
       Issue.record("\(outcome.withLock { $0 } as Any)")
       return
     }
+  }
+
+  /// A leader starts again with a group at the end of its files that was never chosen. It learns what was chosen in its place,
+  /// and cannot write that yet; all that came before it reads from the files.
+  @Test func anEndThatIsBeingReplacedIsNotRead() throws {
+    let disks = (1...3).map { SimulatedDisk(seed: $0) }
+    let group = try Group(3, digestNanoseconds: 3_600_000_000_000, disks: disks)
+    defer { group.close() }
+    // More than a delivery reads at once.
+    for number in 0..<300 { try group.commit("before \(number)") }
+    guard group.wait("equal states", { group.areEqual }), let a = group.leader() else { return }
+    let nodeA = NodeID(UInt64(a) + 1)
+    group.network.filter { $0.from != nodeA && $0.to != nodeA }
+    let version = group.logs[a].deliveredVersion.advanced(by: 1)
+    try [UInt8]("lost".utf8).withUnsafeBytes { try group.logs[a].append($0, version: version) }
+    group.logs[a].whenDelivered(version) { _ in }
+    guard group.wait("a group on disk", { group.logs[a].log.state.last.version == version }) else { return }
+    let end = group.logs[a].log.state.last.slot.rawValue
+    try group.restartHeldUp(a)
+    defer { group.states[a].isHeldUp.store(false, ordering: .releasing) }
+    for number in 0..<3 { try group.commit("in its place \(number)") }
+    var full = DiskFaults()
+    full.noSpaceOneIn = 1
+    disks[a].setFaults(full)
+    defer { disks[a].setFaults(.none) }
+    group.network.filter(nil)
+    guard group.wait("what was chosen", { group.logs[a].status.chosen > end }) else { return }
+    group.states[a].isHeldUp.store(false, ordering: .releasing)
+    guard group.wait("a delivery", { group.logs[a].status.applied >= end }) else { return }
+    disks[a].setFaults(.none)
+    guard group.wait("equal states", { group.areEqual }) else { return }
+    // Not by having been given another node's state.
+    #expect(!group.notes.withLock { $0.contains { $0.contains("differs") } })
   }
 
   @Test func aStateThatDiffersFromTheOthersIsReplaced() throws {

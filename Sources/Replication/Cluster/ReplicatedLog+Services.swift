@@ -65,8 +65,9 @@ extension ReplicatedLog {
     let end = notice.firstRecord + UInt64(notice.recordCount) - 1
     var records: [StoredRecord] = []
     var size = 0
+    let filed = core.withLock { $0.cache.lastFiled(through: end) }
     do throws(LogError) {
-      let reader = try log.reader(after: Slot(notice.firstRecord - 1), through: Slot(end), decompresses: false)
+      let reader = try log.reader(after: Slot(notice.firstRecord - 1), through: Slot(filed), decompresses: false)
       do throws(LogError) {
         while let record = try reader.nextRecord() {
           size += record.header.recordSizeBytes

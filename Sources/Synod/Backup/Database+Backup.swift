@@ -1,6 +1,7 @@
 internal import Encoding
 internal import Log
 internal import Platform
+internal import Replication
 internal import Storage
 internal import Synchronization
 
@@ -98,6 +99,8 @@ extension Database {
     while true {
       let pinned = core.engine.pinTables()
       let flushed = pinned.state.flushed
+      // A node applies what others have written: its own files may end before that, or with records that were never chosen.
+      if let log = core.replicated { try log.waitUntilDurable(Slot(log.status.chosen)) }
       do throws(LogError) {
         let reader = try core.log.reader(after: flushed.slot)
         guard let chain = core.log.chain(at: flushed.slot) else { continue }
