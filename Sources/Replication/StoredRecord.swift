@@ -143,10 +143,6 @@ struct RecordCache: Sendable {
     return records[head + Int(slot - first)]
   }
 
-  /// How far up to `slot` records may be read from the files: to those that are here. Behind that the files may still hold
-  /// what these replace, which was never chosen.
-  func lastFiled(through slot: SlotNumber) -> SlotNumber { head < records.count ? min(slot, first - 1) : slot }
-
   /// The record of a version among the newest.
   func record(holding version: Version) -> StoredRecord? {
     records[head...].suffix(4096).last {

@@ -302,8 +302,13 @@ final class NumberState: StateMachine, ReplicatedState {
     guard group.wait("what was chosen", { group.logs[a].status.chosen > end }) else { return }
     group.states[a].isHeldUp.store(false, ordering: .releasing)
     guard group.wait("a delivery", { group.logs[a].status.applied >= end }) else { return }
+    #expect(throws: CommitError.self, "a backup would hold the old end") { try group.logs[a].awaitFiles() }
     disks[a].setFaults(.none)
-    guard group.wait("equal states", { group.areEqual }) else { return }
+    guard group.wait("equal states", { group.areEqual }),
+      group.wait("sound files", { (try? group.logs[a].awaitFiles()) != nil })
+    else { return }
+    let slot = Slot(end)
+    #expect(group.logs[a].log.chain(at: slot) == group.logs[(a + 1) % 3].chain(at: slot))
     // Not by having been given another node's state.
     #expect(!group.notes.withLock { $0.contains { $0.contains("differs") } })
   }

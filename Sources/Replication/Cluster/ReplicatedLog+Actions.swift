@@ -114,6 +114,7 @@ extension ReplicatedLog {
     case .install(let checkpoint, true): core.cache.drop(through: checkpoint.point.slot)
     case .install(_, false): core.cache.removeAll()
     }
+    core.replacements.queued(persist, chosen: target.load(ordering: .relaxed))
     var position: LogPosition?
     if case .install(let checkpoint, _) = persist.change {
       position = core.installPosition

@@ -233,4 +233,20 @@ extension ReplicatedLog: CommitLog {
       durableWord.wait(while: seen, timeoutNanoseconds: 100_000_000)
     }
   }
+
+  /// For who copies the files: waits until they hold what is chosen, which other nodes may have written first. Of a disk that
+  /// takes nothing more it is enough that what it holds is not being replaced.
+  package func awaitFiles() throws(CommitError) {
+    let chosen = target.load(ordering: .acquiring)
+    while true {
+      let seen = durableWord.load()
+      let (isSound, record) = core.withLock { (!$0.replacements.arePending, $0.cache.record(at: chosen)) }
+      let obstacle = isOutOfSpace.load(ordering: .acquiring) ? "its disk is full" : failureReason
+      if isSound, obstacle != nil || record?.isDurable.load(ordering: .acquiring) != false { return }
+      if let obstacle { throw .failed("the end of this node's log cannot be replaced: \(obstacle). Ask another node") }
+      if isStopping.load(ordering: .acquiring) { throw .closed }
+      try Self.checkWanted()
+      EventLoop.blocking { durableWord.wait(while: seen, timeoutNanoseconds: 100_000_000) }
+    }
+  }
 }

@@ -72,7 +72,7 @@ extension ReplicatedLog {
   private func deliverNext(_ scratch: inout [UInt8]) -> Bool {
     let first = applied.load(ordering: .relaxed) + 1
     let end = target.load(ordering: .acquiring)
-    let (records, filed) = core.withLock { core in
+    let (records, sound) = core.withLock { core in
       core.cache.trim(delivered: first - 1)
       var records: [StoredRecord] = []
       var slot = first
@@ -80,9 +80,9 @@ extension ReplicatedLog {
         records.append(record)
         slot += 1
       }
-      return (records, core.cache.lastFiled(through: end))
+      return (records, core.replacements.lastSound(through: end))
     }
-    if records.isEmpty { return deliverFromLog(first, filed, &scratch) }
+    if records.isEmpty { return deliverFromLog(first, sound, &scratch) }
     for record in records {
       guard deliver(record, &scratch, mayWait: true) else { return false }
     }

@@ -68,7 +68,7 @@ extension ReplicatedLog: SnapshotGate {
   private static let askingNanoseconds: UInt64 = 20_000_000
 
   /// A statement that is told to end does not wait for a leader, nor for what one would say.
-  private static func checkWanted() throws(CommitError) {
+  static func checkWanted() throws(CommitError) {
     if StopSignal.current?.isRaised == true { throw .notLeading("the statement was ended") }
   }
 

@@ -167,6 +167,7 @@ extension ReplicatedLog {
       let slot = max(minimum, core.replica.indexBase.slot)
       guard let checkpoint = core.replica.checkpoint(at: slot) else { return nil }
       if let record = core.cache.record(at: slot) { return (checkpoint, record.header.lastVersion) }
+      guard core.replacements.lastSound(through: slot) == slot else { return nil }
       return log.position(at: Slot(slot)).map { (checkpoint, $0.version) }
     }
     guard let found else { throw .failed("slot \(minimum) is not known here to be chosen") }

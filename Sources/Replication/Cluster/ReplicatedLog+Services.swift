@@ -65,9 +65,9 @@ extension ReplicatedLog {
     let end = notice.firstRecord + UInt64(notice.recordCount) - 1
     var records: [StoredRecord] = []
     var size = 0
-    let filed = core.withLock { $0.cache.lastFiled(through: end) }
+    let sound = core.withLock { $0.replacements.lastSound(through: end) }
     do throws(LogError) {
-      let reader = try log.reader(after: Slot(notice.firstRecord - 1), through: Slot(filed), decompresses: false)
+      let reader = try log.reader(after: Slot(notice.firstRecord - 1), through: Slot(sound), decompresses: false)
       do throws(LogError) {
         while let record = try reader.nextRecord() {
           size += record.header.recordSizeBytes

@@ -151,6 +151,7 @@ extension ReplicatedLog {
     // Whoever writes looks by itself for what else there is to do.
     enter(caring: [.writes, .delivery]) { core in
       for write in writes {
+        core.replacements.written(write.persist)
         for vow in write.vows { self.send(vow, &core) }
         if case .install(let checkpoint, _) = write.persist.change { self.request(.installed(checkpoint)) }
       }

@@ -77,6 +77,7 @@ package final class ReplicatedLog: Sendable {
     var writes: [PendingWrite] = []
     /// Taken by the disk's thread, not yet durable.
     var writesOut = 0
+    var replacements = Replacements()
     /// The records of both.
     var writesSizeBytes = 0
     var leadership: Leadership?

@@ -39,10 +39,14 @@ extension Planner {
     return holds(part, where: slot, is: end)
   }
 
-  func holds(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> Bool {
+  private func holds(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> Bool {
+    folded(part, where: slot, is: value).constantValue == .bool(true)
+  }
+
+  func folded(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> TypedExpression {
     let known = part.rewritten { $0.columnSlot == slot ? .constant(value, $0.type) : $0 }
     var context = EvaluationContext(arena: Arena(initialBytes: 256), format: binder.resolver.format)
-    return known.folded(&context).constantValue == .bool(true)
+    return known.folded(&context)
   }
 }
 

@@ -57,7 +57,7 @@ extension Planner {
     for place in left?.sorted() ?? Array(map.partitions.indices) {
       guard let child = binder.catalog.tables[map.partitions[place]] else { continue }
       if let (slot, tests) = denials, case .list(let values)? = child.bound, values.count <= 32,
-        values.allSatisfy({ value in tests.contains { !holds($0, where: slot, is: value) } })
+        values.allSatisfy({ value in tests.contains { folded($0, where: slot, is: value).isNeverTrue } })
       {
         continue
       }

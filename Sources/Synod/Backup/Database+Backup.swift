@@ -99,8 +99,7 @@ extension Database {
     while true {
       let pinned = core.engine.pinTables()
       let flushed = pinned.state.flushed
-      // A node applies what others have written: its own files may end before that, or with records that were never chosen.
-      if let log = core.replicated { try log.waitUntilDurable(Slot(log.status.chosen)) }
+      try core.replicated?.awaitFiles()
       do throws(LogError) {
         let reader = try core.log.reader(after: flushed.slot)
         guard let chain = core.log.chain(at: flushed.slot) else { continue }
