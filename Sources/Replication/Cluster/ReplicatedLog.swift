@@ -77,9 +77,9 @@ package final class ReplicatedLog: Sendable {
     var writes: [PendingWrite] = []
     /// Taken by the disk's thread, not yet durable.
     var writesOut = 0
-    var replacements = Replacements()
     /// The records of both.
     var writesSizeBytes = 0
+    var replacements = Replacements()
     var leadership: Leadership?
     /// What the last record said is safe, and when it was built.
     var lastSafe = Version.zero

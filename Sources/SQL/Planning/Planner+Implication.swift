@@ -1,3 +1,4 @@
+internal import Platform
 internal import Values
 
 // Whether a partial index has all rows that a statement asks for. What cannot be shown counts as not so.
@@ -27,7 +28,7 @@ extension Planner {
       return left.isSame(as: subject) || right.isSame(as: subject)
     }
     if case .or(let arms) = condition.node {
-      return arms.count <= 100 && arms.allSatisfy { follows(part, from: $0.conjuncts) }
+      return arms.count <= 100 && !StackGuard.isLow && arms.allSatisfy { follows(part, from: $0.conjuncts) }
     }
     if let (slot, values) = condition.possibleValues {
       return part.goesByOrder && values.allSatisfy { holds(part, where: slot, is: $0) }

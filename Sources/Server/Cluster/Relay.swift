@@ -275,6 +275,9 @@ final class Relay: @unchecked Sendable {
       luggage = SessionLuggage(replay: replay, readies: readies)
       phase = .leaving
       backend?.send(mark)
+    // The node has stopped leading before the session was whole there, as it does for a change of members. It has had nothing
+    // of the client's, and what it gives back is less than what was brought.
+    case (.moves?, .opening) where luggage != nil: again()
     case (.rest(let bytes)?, .leaving):
       held = bytes + held
       backend?.close()
