@@ -15,6 +15,7 @@ import Testing
   func script(_ name: String) throws {
     let file = Self.folder.appending(path: name)
     let text = try String(contentsOf: file, encoding: .utf8)
+    try #require(text.contains("\n> "), "\(name) has no statements")
     let actual = try Self.run(text)
     if ProcessInfo.processInfo.environment["SYNOD_REWRITE"] == "1" {
       try actual.write(to: file, atomically: true, encoding: .utf8)
