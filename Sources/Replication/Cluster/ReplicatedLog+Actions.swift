@@ -118,7 +118,7 @@ extension ReplicatedLog {
     var position: LogPosition?
     if case .install(let checkpoint, _) = persist.change {
       position = core.installPosition
-      core.installPosition = nil
+      (core.installed, core.installPosition) = (position, nil)
       precondition(position?.slot.rawValue == checkpoint.point.slot, "the checkpoint that was handed in is installed")
     }
     let vows = persist.vows.isEmpty ? [] : Array(core.back.vows[persist.vows])
@@ -191,6 +191,7 @@ extension ReplicatedLog {
   private func lastVersion(_ core: borrowing Core) -> Version {
     let slot = core.replica.last
     if let record = core.cache.record(at: slot) { return record.header.lastVersion }
+    if let installed = core.installed, installed.slot.rawValue == slot { return installed.version }
     guard let position = log.position(at: Slot(slot)) else {
       preconditionFailure("slot \(slot) is in memory or in the log")
     }

@@ -89,6 +89,8 @@ package final class ReplicatedLog: Sendable {
     var nextNonce: UInt64 = 1
     /// The position of the checkpoint that is being installed.
     var installPosition: LogPosition?
+    /// That of the last one that the replica took. Its record has left the memory, and the files may not tell of it yet.
+    var installed: LogPosition?
     /// To be called when the lock is given back.
     var after: [@Sendable () -> Void] = []
     /// What others are to be told when the lock is given back.
