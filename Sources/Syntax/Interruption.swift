@@ -1,4 +1,4 @@
-package import Platform
+public import Platform
 
 // What ends a statement that runs, and how the loops within one function or operator look whether it is to end.
 
@@ -57,21 +57,22 @@ extension StopMeter {
 
 @usableFromInline struct Stopped: Error {
   @usableFromInline init() {}
+  @usableFromInline static var reason: SQLError { .interruption(StopSignal.current) }
 }
 
-extension Interruption {
+extension Array {
   /// Sorts, and throws where the statement that the calling thread runs is to end: the order is any then.
+  ///
+  /// Inlined, to be compiled for each kind of element: not knowing their size takes five times as long.
   @inlinable @inline(__always)
-  package static func sort<Element>(
-    _ array: inout [Element], by isBefore: (Element, Element) -> Bool
-  ) throws(SQLError) {
+  package mutating func sortUnlessStopped(_ isBefore: (Element, Element) -> Bool) throws(SQLError) {
     var meter = StopMeter()
     do {
-      try array.sort { a, b in
+      try sort { a, b in
         // A comparison may be one of long texts.
         if meter.isRaised(after: 64) { throw Stopped() }
         return isBefore(a, b)
       }
-    } catch { throw SQLError.interruption(StopSignal.current) }
+    } catch { throw Stopped.reason }
   }
 }

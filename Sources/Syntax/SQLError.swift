@@ -11,7 +11,7 @@ package struct SQLState: RawRepresentable, Hashable, Sendable, CustomStringConve
 ///
 /// The scope is the statement: inside a transaction block the transaction is then failed until it is rolled back,
 /// as in PostgreSQL. `state` tells whether a retry helps (class 40).
-package struct SQLError: Error, Hashable, Sendable {
+@usableFromInline package struct SQLError: Error, Hashable, Sendable {
   /// The SQLSTATE.
   package var state: SQLState
   /// One sentence without a final stop, lower case first, as PostgreSQL words it where it has the same error.

@@ -12,6 +12,8 @@ final class IndexWriter {
   let hasItems: Bool
   let columns: [KeyColumn]
   private let places: [Int]
+  /// The places of all columns that its entries depend on.
+  let sources: [Int]
   private let expressions: [CompiledExpression?]
   private let predicate: CompiledExpression?
   /// `&&` of an exclusion constraint, over two ranges.
@@ -25,6 +27,7 @@ final class IndexWriter {
     hasItems = descriptor.hasItems
     columns = descriptor.keys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
     var places: [Int] = []
+    var sources = Set(descriptor.keys.compactMap(\.column).map { $0 - 1 })
     var expressions: [CompiledExpression?] = []
     for key in descriptor.keys {
       if let column = key.column {
@@ -34,6 +37,7 @@ final class IndexWriter {
         places.append(-1)
         let bound = try binder.rowValue(key.expression!.tree, table, .indexExpression)
         expressions.append(try CompiledExpression(bound.withoutPositions))
+        sources.formUnion(bound.columnsUsed)
       }
     }
     self.places = places
@@ -44,9 +48,11 @@ final class IndexWriter {
     }
     self.expressions = expressions
     predicate = try descriptor.predicate.map { (stored) throws(SQLError) in
-      try CompiledExpression(
-        try binder.rowCondition(stored.tree, table, .indexPredicate).withoutPositions, asCondition: true)
+      let bound = try binder.rowCondition(stored.tree, table, .indexPredicate)
+      sources.formUnion(bound.columnsUsed)
+      return try CompiledExpression(bound.withoutPositions, asCondition: true)
     }
+    self.sources = sources.sorted()
   }
 
   /// Whether it is one of those that a statement named; nil: all are.
@@ -106,17 +112,21 @@ final class IndexWriter {
 
   // MARK: Items
 
-  /// The beginnings of a row's entries in a GIN index, in order: for each column its place and an item. A column that is null
-  /// has none.
-  func items(_ row: ValueBuffer, _ context: inout EvaluationContext) throws(SQLError) -> [[UInt8]] {
-    guard try covers(row, &context) else { return [] }
-    var items: [[UInt8]] = []
-    for (place, key) in descriptor.keys.enumerated() {
+  /// Makes `key` the beginning of each of a row's entries in a GIN index in turn: for each column its place and an item. A column
+  /// that is null has none.
+  func forEachItem(
+    _ row: ValueBuffer, _ context: inout EvaluationContext, key: inout ByteBuffer,
+    _ body: (inout ByteBuffer) throws(SQLError) -> Void
+  ) throws(SQLError) {
+    guard try covers(row, &context) else { return }
+    for (place, column) in descriptor.keys.enumerated() {
       let value = try self.value(place, row, &context)
-      guard !value.isNull, let parts = key.items else { continue }
-      for item in try parts.items(of: value, key.type.id) { items.append(prefix + [UInt8(place)] + item) }
+      guard !value.isNull, let parts = column.items else { continue }
+      key.removeAll()
+      key.append(prefix)
+      key.append(UInt8(place))
+      try parts.forEachItem(of: value, column.type.id, behind: &key, body)
     }
-    return items
   }
 
   /// `(a, b)=(1, 2)`.

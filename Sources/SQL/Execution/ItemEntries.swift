@@ -9,56 +9,54 @@ final class ItemEntries {
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var value = ByteBuffer(capacity: 16)
 
-  /// Makes `key` and `value` the entry of `item` for a row.
-  private func make(_ item: [UInt8], _ rowKey: Bytes) {
+  /// Shows `body` the key and the value of each entry of a row.
+  private func forEach(
+    _ index: IndexWriter, _ row: ValueBuffer, _ rowKey: Bytes, _ context: inout EvaluationContext,
+    _ body: (Bytes, Bytes) throws(SQLError) -> Void
+  ) throws(SQLError) {
     let part = rowKey.dropFirst(KeySpace.prefixLength)
-    unsafe key.removeAll()
-    unsafe key.append(item)
-    unsafe key.append(part)
     unsafe value.removeAll()
     unsafe value.append(little: UInt16(part.count))
-  }
-
-  private func put(_ item: [UInt8], _ rowKey: Bytes, _ transaction: Transaction) throws(SQLError) {
-    make(item, rowKey)
-    try sqlErrors { () throws(TransactionError) in
-      unsafe try transaction.putUnshared(key.bytes.buffer, value.bytes.buffer)
+    let entry = unsafe value.bytes
+    unsafe try index.forEachItem(row, &context, key: &key) { (key) throws(SQLError) in
+      key.append(part)
+      try body(key.bytes, entry)
     }
   }
 
-  private func remove(_ item: [UInt8], _ rowKey: Bytes, _ transaction: Transaction) throws(SQLError) {
-    make(item, rowKey)
-    try sqlErrors { () throws(TransactionError) in unsafe try transaction.deleteUnshared(key.bytes.buffer) }
+  private func put(_ key: Bytes, _ value: Bytes, _ transaction: Transaction) throws(SQLError) {
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.putUnshared(key.buffer, value.buffer) }
+  }
+
+  private func remove(_ key: Bytes, _ transaction: Transaction) throws(SQLError) {
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.deleteUnshared(key.buffer) }
   }
 
   func insert(
     _ index: IndexWriter, _ row: ValueBuffer, rowKey: Bytes, _ transaction: Transaction,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
-    for item in try index.items(row, &context) { try put(item, rowKey, transaction) }
+    try forEach(index, row, rowKey, &context) { (key, value) throws(SQLError) in try put(key, value, transaction) }
   }
 
   func delete(
     _ index: IndexWriter, _ row: ValueBuffer, rowKey: Bytes, _ transaction: Transaction,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
-    for item in try index.items(row, &context) { try remove(item, rowKey, transaction) }
+    try forEach(index, row, rowKey, &context) { (key, _) throws(SQLError) in try remove(key, transaction) }
   }
 
-  /// Writes only what differs, where the row stays under its key.
+  /// Writes only what differs.
   func update(
     _ index: IndexWriter, _ old: ValueBuffer, _ new: ValueBuffer, from oldKey: Bytes, to newKey: Bytes,
     _ transaction: Transaction, _ context: inout EvaluationContext
   ) throws(SQLError) {
-    var before = try index.items(old, &context)
-    var after = try index.items(new, &context)
-    if oldKey.equals(newKey) {
-      let common = Set(before).intersection(after)
-      before.removeAll { common.contains($0) }
-      after.removeAll { common.contains($0) }
+    var before: Set<[UInt8]> = []
+    try forEach(index, old, oldKey, &context) { key, _ in before.insert(key.array) }
+    try forEach(index, new, newKey, &context) { (key, value) throws(SQLError) in
+      if before.remove(key.array) == nil { try put(key, value, transaction) }
     }
-    for item in before { try remove(item, oldKey, transaction) }
-    for item in after { try put(item, newKey, transaction) }
+    for key in before { try Bytes.with(key) { (key) throws(SQLError) in try remove(key, transaction) } }
   }
 
   /// Adds a row's entries to an index that is being built.
@@ -66,9 +64,6 @@ final class ItemEntries {
     _ index: IndexWriter, _ row: ValueBuffer, rowKey: Bytes, _ builder: IndexBuilder,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
-    for item in try index.items(row, &context) {
-      make(item, rowKey)
-      unsafe builder.add(key.bytes, value.bytes, isUnique: false)
-    }
+    try forEach(index, row, rowKey, &context) { key, value in builder.add(key, value, isUnique: false) }
   }
 }

@@ -60,9 +60,16 @@ final class ItemLists {
     case .all(let parts):
       if parts.count == 1, known == nil { return try rows(parts[0], among: nil) }
       var rows = known
-      let estimates = try parts.map { (part) throws(SQLError) in (part: part, length: try estimate(part)) }
+      var estimates: [(part: ItemNeed, length: Int)] = []
+      var shortest = known?.count ?? .max
+      for part in parts where shortest > Self.fewRows {
+        let length = try estimate(part, most: Self.mostToCut(min(shortest, Self.mostCounted)))
+        estimates.append((part, length))
+        // Other estimates may be far too low.
+        if case .item = part { shortest = min(shortest, length) }
+      }
       for (part, length) in estimates.sorted(by: { $0.length < $1.length }) {
-        if let rows, length > 8 * rows.count { continue }
+        if let rows, rows.count <= Self.fewRows || length > Self.mostToCut(rows.count) { continue }
         guard let more = try self.rows(part, among: rows) else { continue }
         rows = rows.map { ItemLists.common($0, more) } ?? more
         if rows?.isEmpty == true { break }
@@ -197,40 +204,45 @@ final class ItemLists {
   /// The most entries of a list that are counted.
   private static let mostCounted = 1000
 
-  /// About how many rows a need leaves.
-  private func estimate(_ need: ItemNeed) throws(SQLError) -> Int {
+  /// To fetch so many takes no longer than to look at another list.
+  private static let fewRows = 2
+  /// How long a list may be to be worth reading, where so many rows are left.
+  private static func mostToCut(_ rows: Int) -> Int { 8 * rows }
+
+  /// About how many rows a need leaves. A list of more than `most` is not counted to its end.
+  private func estimate(_ need: ItemNeed, most: Int) throws(SQLError) -> Int {
     switch need {
     case .anything: return .max
     case .nothing: return 0
-    case .item(let item): return try count(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
-    case .range(let first, let last): return try count(KeyRange(lower: first, upper: last))
+    case .item(let item): return try count(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]), most: most)
+    case .range(let first, let last): return try count(KeyRange(lower: first, upper: last), most: most)
     case .ranges(let ranges):
-      return try estimate(.any(ranges.map { .range($0.first, $0.last) }))
-    case .some(let count, let items): return try estimate(.any(items.map { .item($0) })) / count
+      return try estimate(.any(ranges.map { .range($0.first, $0.last) }), most: most)
+    case .some(let count, let items): return try estimate(.any(items.map { .item($0) }), most: most) / count
     // To count them is to read them.
     case .shapes: return 0
     case .any(let parts):
       var sum = 0
       for part in parts {
-        let more = try estimate(part)
+        let more = try estimate(part, most: most)
         if more == .max { return .max }
         sum += more
       }
       return sum
     case .all(let parts):
       var least = Int.max
-      for part in parts { least = min(least, try estimate(part)) }
+      for part in parts { least = min(least, try estimate(part, most: most)) }
       return least
     }
   }
 
-  private func count(_ range: KeyRange) throws(SQLError) -> Int {
+  private func count(_ range: KeyRange, most: Int) throws(SQLError) -> Int {
     let cursor = try sqlErrors { () throws(TransactionError) in
       try transaction.cursor(range, isRemembered: false)
     }
     defer { cursor.close() }
     var count = 0
-    while count < ItemLists.mostCounted {
+    while count < min(most + 1, ItemLists.mostCounted) {
       let more = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: false) }
       if more == 0 { return count }
       count += more

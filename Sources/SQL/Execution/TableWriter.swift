@@ -34,7 +34,8 @@ final class TableWriter {
   private let items = ItemEntries()
   private let conditions: [(name: String, expression: CompiledExpression)]
   private let notNullPlaces: [Int]
-  private let generated: [(place: Int, expression: CompiledExpression)]
+  private typealias Generated = (place: Int, expression: CompiledExpression, sources: [Int])
+  private let generated: [Generated]
   private let foreignKeys: [(key: ForeignKey, rule: CheckRule)]
   private typealias Referrer = (key: ForeignKey, onDelete: CheckRule, onUpdate: CheckRule)
   private let referencing: [Referrer]
@@ -84,12 +85,12 @@ final class TableWriter {
     }
     self.conditions = conditions
     notNullPlaces = table.live.filter(\.notNull).map(\.place)
-    var generated: [(place: Int, expression: CompiledExpression)] = []
+    var generated: [Generated] = []
     for column in table.live {
       guard let stored = column.generated else { continue }
       let bound = try binder.resolver.assign(
         try binder.rowValue(stored.tree, table, .generated), to: column.type, column: column.name)
-      generated.append((column.place, try CompiledExpression(bound.withoutPositions)))
+      generated.append((column.place, try CompiledExpression(bound.withoutPositions), bound.columnsUsed.sorted()))
     }
     self.generated = generated
     foreignKeys = table.isUnguarded ? [] : table.foreignKeys.map { ($0, CheckRule(.reference(table, $0))) }
@@ -127,18 +128,30 @@ final class TableWriter {
     return "Failing row contains (\(values.joined(separator: ", ")))."
   }
 
-  /// Fills in the generated columns of `row`.
-  func fill(_ row: ValueBuffer, _ context: inout EvaluationContext) throws(SQLError) {
-    for (place, expression) in generated { row[place] = try expression.value(row.frame, &context) }
+  /// Fills in the generated columns of `row`: from the row that it replaces, where that has the same in what they are made of.
+  func fill(_ row: ValueBuffer, replacing old: ValueBuffer? = nil, _ context: inout EvaluationContext) throws(SQLError)
+  {
+    for (place, expression, sources) in generated {
+      if let old, areIdentical(old, row, sources) {
+        row[place] = old[place]
+      } else {
+        row[place] = try expression.value(row.frame, &context)
+      }
+    }
+  }
+
+  @inline(__always)
+  private func areIdentical(_ old: ValueBuffer, _ new: ValueBuffer, _ places: [Int]) -> Bool {
+    places.allSatisfy { old[$0].isIdentical(to: new[$0]) }
   }
 
   /// Fills in the generated columns of `row`, and refuses it if it breaks a constraint that concerns it alone.
   ///
   /// - Parameter isRouted: whether the row was found to belong to this partition.
   func check(
-    _ row: ValueBuffer, isRouted: Bool = false, _ context: inout EvaluationContext
+    _ row: ValueBuffer, replacing old: ValueBuffer? = nil, isRouted: Bool = false, _ context: inout EvaluationContext
   ) throws(SQLError) {
-    try fill(row, &context)
+    try fill(row, replacing: old, &context)
     for place in notNullPlaces where row[place].isNull {
       let name = table.columns[place].name
       throw SQLError(
@@ -410,7 +423,7 @@ final class TableWriter {
     _ context: inout EvaluationContext
   ) throws(SQLError) {
     unsafe assert(transaction.isGuarded(rowKey.buffer), "an update of a row that is not locked")
-    try check(new, isRouted: isRouted, &context)
+    try check(new, replacing: old, isRouted: isRouted, &context)
     var moved = false
     if let primary {
       _ = unsafe try primary.key(new, &context, into: &key)
@@ -429,7 +442,9 @@ final class TableWriter {
       }
       unsafe try transaction.put(key.bytes.buffer, rowBytes.bytes.buffer)
     }
-    for index in indexes { try moveEntry(index, old, new, oldRowKey: rowKey, transaction, &context) }
+    for index in indexes where moved || !areIdentical(old, new, index.sources) {
+      try moveEntry(index, old, new, oldRowKey: rowKey, transaction, &context)
+    }
     for foreign in foreignKeys where foreign.key.columns.contains(where: { !isSame(old, new, $0 - 1) }) {
       try require(foreign, new)
     }

@@ -175,31 +175,56 @@ extension ItemClass {
     return bounded(buffer)
   }
 
-  /// The items of a value that is not null, each once and in order.
+  /// Shows `body` the key with each item of a value that is not null behind it: each once, and in order.
   ///
   /// - Throws: where the value is damaged, or the statement is to end.
-  package func items(of value: Value, _ type: TypeID) throws(SQLError) -> [[UInt8]] {
-    var items: [[UInt8]] = []
+  package func forEachItem(
+    of value: Value, _ type: TypeID, behind key: inout ByteBuffer, _ body: (inout ByteBuffer) throws(SQLError) -> Void
+  ) throws(SQLError) {
+    let start = key.count
     switch self {
     case .lexemes:
       // They are in order already, and differ.
       let vector = try SearchVector(value)
-      return (0..<vector.count).map { vector.text($0).array + [0] }
+      for place in 0..<vector.count {
+        key.truncate(to: start)
+        key.append(vector.text(place))
+        key.append(0 as UInt8)
+        try body(&key)
+      }
+    case .trigrams:
+      for trigram in try Trigrams(value.bytes).distinct {
+        key.truncate(to: start)
+        trigram.write(into: &key)
+        try body(&key)
+      }
+    default:
+      for item in try items(of: value, type) {
+        key.truncate(to: start)
+        key.append(item)
+        try body(&key)
+      }
+    }
+  }
+
+  /// Those of the classes whose values have few, or must be parsed anyway.
+  private func items(of value: Value, _ type: TypeID) throws(SQLError) -> [[UInt8]] {
+    var items: [[UInt8]] = []
+    switch self {
     case .elements:
       let view = try ArrayView(value.bytes)
       if view.count == 0 { return [ItemClass.noElements] }
       items = try view.values.filter { !$0.isNull }.map { ItemClass.element($0, view.element) }
     case .members: try ItemClass.members(try JSONFunctions.parse(value), isElement: true, &items)
     case .paths: try ItemClass.paths(try JSONFunctions.parse(value), 0, &items)
-    case .trigrams: return try Trigrams(value.bytes).distinct.map(\.bytes)
     case .pairs:
       for pair in try TextPairs(value).list { items += [ItemClass.name(pair.name), ItemClass.item(pair)] }
     case .spans: items = try SpanItems.items(of: value)
     case .shapes: return [ShapeItems.item(of: value, type)]
     case .values: return [ItemClass.element(value, type)]
-    case .scalars, .nested: return []
+    case .scalars, .nested, .lexemes, .trigrams: return []
     }
-    try Interruption.sort(&items) { $0.lexicographicallyPrecedes($1) }
+    try items.sortUnlessStopped { $0.lexicographicallyPrecedes($1) }
     var last: [UInt8]?
     return items.filter { item in
       defer { last = item }

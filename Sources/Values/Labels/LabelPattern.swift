@@ -105,29 +105,41 @@ struct LabelPattern {
   /// Which beginnings of the path the items so far stand for, item by item.
   func matches(_ path: LabelPath) throws(SQLError) -> Bool {
     var meter = StopMeter()
-    var reached = Array(repeating: false, count: path.count + 1)
-    reached[0] = true
+    var reached = Array(repeating: (before: false, now: false), count: path.count + 1)
+    reached[0].now = true
     for item in items {
       try meter.spend(path.count + 1)
-      // How many labels from each place on the item can stand for.
-      var runs = Array(repeating: 0, count: path.count + 1)
-      for place in path.places.indices.reversed() where item.matches(path[place]) { runs[place] = runs[place + 1] + 1 }
-      // Where the ends that are reached begin and cease.
-      var changes = Array(repeating: 0, count: path.count + 2)
-      for place in reached.indices where reached[place] {
-        let most = min(item.high, runs[place])
-        guard most >= item.low else { continue }
-        changes[place + item.low] += 1
-        changes[place + most + 1] -= 1
-      }
-      var open = 0
-      for place in reached.indices {
-        open += changes[place]
-        reached[place] = open > 0
+      // Where the labels begin that the item matches without a gap, and the last place that it may set out from.
+      var (run, start) = (0, -1)
+      for end in reached.indices {
+        reached[end].before = reached[end].now
+        if end > 0, !item.matches(path[end - 1]) { run = end }
+        if end >= item.low, reached[end - item.low].before { start = end - item.low }
+        reached[end].now = start >= max(run, end - item.high)
       }
     }
-    return reached[path.count]
+    return reached[path.count].now
   }
+
+  /// Whether the pattern that a value of type lquery is matches.
+  static func matches(_ value: Value, _ path: LabelPath) throws(SQLError) -> Bool {
+    let kept = try known.value(value.bytes) { () throws(SQLError) in try Kept(value.bytes) }
+    defer { withExtendedLifetime(kept) {} }
+    return try kept.pattern.matches(path)
+  }
+
+  private final class Kept: @unchecked Sendable {
+    // Unchecked: nothing changes it, or the text that its words borrow.
+    private let text: Arena
+    let pattern: LabelPattern
+
+    init(_ bytes: Bytes) throws(SQLError) {
+      let text = Arena(initialBytes: max(bytes.count, 64))
+      self.text = text
+      pattern = try LabelPattern(text.copy(bytes))
+    }
+  }
+  private static let known = PatternCache<Kept> { 64 * $0.pattern.items.count }
 }
 
 extension LabelPattern.Item {

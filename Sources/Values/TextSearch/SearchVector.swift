@@ -163,7 +163,7 @@ extension SearchVector {
     _ lexemes: [SearchLexeme], places most: Int = mostPlaces, _ arena: Arena
   ) throws(SQLError) -> Value {
     var sorted = lexemes
-    try Interruption.sort(&sorted) { $0.text.compare($1.text) < 0 }
+    try sorted.sortUnlessStopped { $0.text.compare($1.text) < 0 }
     var result: [SearchLexeme] = []
     for lexeme in sorted {
       if let last = result.last, last.text.equals(lexeme.text) {

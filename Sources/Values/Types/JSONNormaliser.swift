@@ -106,7 +106,7 @@ struct JSONNormaliser: ~Copyable {
         }
       }
     } else {
-      // Not `Interruption.sort`, which is not specialised beyond its module. Equal keys stay in their order.
+      // Equal keys stay in their order.
       var meter = reader.meter
       do {
         try members[first...].sort { a, b in

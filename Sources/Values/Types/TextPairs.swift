@@ -79,7 +79,7 @@ package struct TextPairs {
   /// A value of pairs in any order. Of several with one name the first stays.
   static func make(_ pairs: [Pair], _ arena: Arena) throws(SQLError) -> Value {
     var order = Array(pairs.indices)
-    try Interruption.sort(&order) { a, b in
+    try order.sortUnlessStopped { a, b in
       let names = compare(pairs[a].name, pairs[b].name)
       return names == 0 ? a < b : names < 0
     }

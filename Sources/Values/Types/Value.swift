@@ -135,6 +135,12 @@
     kind == other.kind && payload == other.payload && length == other.length && (kind == .bytes || kind == .bigNumeric)
   }
 
+  /// Whether nothing tells the two apart, as something does 1.0 and 1.00, which are equal.
+  @inlinable package func isIdentical(to other: Value) -> Bool {
+    guard kind == other.kind, length == other.length, scale == other.scale else { return false }
+    return payload == other.payload || (kind == .bytes || kind == .bigNumeric) && bytes.equals(other.bytes)
+  }
+
   /// The same value with its bytes copied to `arena`.
   @inlinable package func copied(into arena: Arena) -> Value {
     guard kind == .bytes || kind == .bigNumeric, length > 0 else { return self }

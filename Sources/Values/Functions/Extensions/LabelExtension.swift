@@ -157,13 +157,13 @@ extension Extension {
     Test(
       symbol: "~", flipped: "~", query: .lquery,
       names: ("ltq_regex", "ltq_rregex", "_ltq_regex", "_ltq_rregex", "_ltq_extract_regex")
-    ) { (path, query) throws(SQLError) in try LabelPattern(query.bytes).matches(path) },
+    ) { (path, query) throws(SQLError) in try LabelPattern.matches(query, path) },
     Test(
       symbol: "?", flipped: "?", query: patterns,
       names: ("lt_q_regex", "lt_q_rregex", "_lt_q_regex", "_lt_q_rregex", nil)
     ) { (path, queries) throws(SQLError) in
       for query in try ArrayView(queries.bytes).values where !query.isNull {
-        if try LabelPattern(query.bytes).matches(path) { return true }
+        if try LabelPattern.matches(query, path) { return true }
       }
       return false
     },

@@ -30,6 +30,11 @@ struct Trigram: Hashable, Comparable {
   /// The bytes in their order: an item of a GIN index.
   var bytes: [UInt8] { [UInt8(value >> 16), UInt8(value >> 8 & 0xff), UInt8(value & 0xff)] }
 
+  func write(into buffer: inout ByteBuffer) {
+    buffer.append(UInt8(value >> 16))
+    buffer.append(big: UInt16(value & 0xffff))
+  }
+
   /// As show_trgm prints it: what is not plain text is a number.
   var text: String {
     let isPlain = bytes.allSatisfy { $0 == 0x20 || TextScan.isLetter($0) || TextScan.isDigit($0) }
@@ -139,60 +144,78 @@ extension Trigrams {
 
   /// - Parameter isStrict: whether stretches begin and end where words do.
   static func wordSimilarity(_ words: Bytes, in text: Bytes, isStrict: Bool) throws(SQLError) -> Float {
-    let wanted = Set(try Trigrams(words).all)
+    let wanted = try Trigrams(words).distinct
     let text = try Trigrams(text)
-    var stretch = Stretch(text.all, wanted: wanted)
+    var stretch = Stretch(text, wanted: wanted)
     var (best, meter) = (Float(0), StopMeter())
-    let bounding = isStrict ? text.words : []
-    let (starts, ends) = (Set(bounding.map(\.lowerBound)), Set(bounding.map { $0.upperBound - 1 }))
+    var bounds = Array(repeating: (begins: !isStrict, ends: false), count: text.all.count)
+    for word in text.words where isStrict && !word.isEmpty {
+      (bounds[word.lowerBound].begins, bounds[word.upperBound - 1].ends) = (true, true)
+    }
     for place in text.all.indices {
-      let isWanted = wanted.contains(text.all[place])
+      let isWanted = stretch.isWanted(place)
       // A stretch of letters begins with a trigram that is looked for.
       if !isStrict, !stretch.hasBegun, !isWanted { continue }
       stretch.take(place)
-      guard isStrict ? ends.contains(place) : isWanted else { continue }
+      guard isStrict ? bounds[place].ends : isWanted else { continue }
       try meter.spend(place - stretch.start + 1)
-      best = max(best, stretch.shorten(to: place) { !isStrict || starts.contains($0) })
+      best = max(best, stretch.shorten(to: place) { bounds[$0].begins })
     }
     return best
   }
 
   /// A stretch of a text that grows at its end and is cut at its start wherever that makes it more alike.
   private struct Stretch {
-    let trigrams: [Trigram]
-    let wanted: Set<Trigram>
+    /// For each place of the text, that of its trigram in `kinds`.
+    private let places: [Int]
+    /// The text's different trigrams: whether one is looked for, and where in the stretch it was seen last, or -1.
+    private var kinds: [(isWanted: Bool, last: Int)]
+    private let wantedCount: Int
     private(set) var start = 0
     private(set) var hasBegun = false
-    /// Where each trigram of the stretch was seen last.
-    private var last: [Trigram: Int] = [:]
-    /// Those of them that are looked for.
+    /// How many different trigrams it has, and how many of those are looked for.
+    private var count = 0
     private var common = 0
 
-    init(_ trigrams: [Trigram], wanted: Set<Trigram>) {
-      self.trigrams = trigrams
-      self.wanted = wanted
+    /// - Parameter wanted: each once, in their order.
+    init(_ text: Trigrams, wanted: [Trigram]) {
+      let distinct = text.distinct
+      places = text.all.map { Trigrams.place(of: $0, in: distinct) ?? 0 }
+      kinds = distinct.map { (Trigrams.place(of: $0, in: wanted) != nil, -1) }
+      wantedCount = wanted.count
     }
+
+    func isWanted(_ place: Int) -> Bool { kinds[places[place]].isWanted }
 
     mutating func take(_ place: Int) {
       if !hasBegun { (hasBegun, start) = (true, place) }
-      if last.updateValue(place, forKey: trigrams[place]) == nil, wanted.contains(trigrams[place]) { common += 1 }
+      if kinds[places[place]].last < 0 { (count, common) = (count + 1, common + (isWanted(place) ? 1 : 0)) }
+      kinds[places[place]].last = place
     }
 
     /// The greatest similarity of a part that ends where the stretch does, at `end`; the stretch becomes that part.
     mutating func shorten(to end: Int, _ mayBegin: (Int) -> Bool) -> Float {
-      var best = (share: Trigrams.share(common, wanted.count, last.count), start: start, common: common)
-      var (count, common) = (last.count, common)
+      var best = (share: Trigrams.share(common, wantedCount, count), start: start, count: count, common: common)
       for place in start...end {
-        let share = Trigrams.share(common, wanted.count, count)
-        if mayBegin(place), share > best.share { best = (share, place, common) }
+        let share = Trigrams.share(common, wantedCount, count)
+        if mayBegin(place), share > best.share { best = (share, place, count, common) }
         // Only where it is seen for the last time does the stretch lose a trigram.
-        guard last[trigrams[place]] == place else { continue }
+        guard kinds[places[place]].last == place else { continue }
         count -= 1
-        if wanted.contains(trigrams[place]) { common -= 1 }
+        if isWanted(place) { common -= 1 }
       }
-      for place in start..<best.start where last[trigrams[place]] == place { last[trigrams[place]] = nil }
-      (start, self.common) = (best.start, best.common)
+      for place in start..<best.start where kinds[places[place]].last == place { kinds[places[place]].last = -1 }
+      (start, count, common) = (best.start, best.count, best.common)
       return best.share
     }
+  }
+
+  private static func place(of trigram: Trigram, in sorted: [Trigram]) -> Int? {
+    var (low, high) = (0, sorted.count)
+    while low < high {
+      let middle = (low + high) / 2
+      if sorted[middle] < trigram { low = middle + 1 } else { high = middle }
+    }
+    return low < sorted.count && sorted[low] == trigram ? low : nil
   }
 }
