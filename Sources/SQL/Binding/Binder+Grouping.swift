@@ -3,9 +3,11 @@ internal import Values
 
 extension Binder {
   /// Puts grouping over `input`: aggregates and keys become slots, and any other column of the input is an error.
-  func group(_ input: LogicalPlan, _ parts: inout SelectParts) throws(SQLError) -> LogicalPlan {
+  func group(_ input: LogicalPlan, _ parts: inout SelectParts, _ context: SelectContext) throws(SQLError) -> LogicalPlan
+  {
     let firsts = addDependentKeys(input, &parts)
-    let rewriter = GroupingRewriter(self, inputSlots: input.slots, keys: parts.keys, firsts: firsts)
+    let rewriter = GroupingRewriter(
+      self, inputSlots: input.slots, keys: parts.keys, firsts: firsts, written: context.writtenSubqueries)
     try parts.rewrite { (expression) throws(SQLError) in try rewriter.rewrite(expression) }
     for grouping in parts.outerGroupings { try rewriter.addGrouping(grouping.arguments, grouping.slot) }
     let aggregates = rewriter.aggregates + parts.outerAggregates
@@ -112,10 +114,13 @@ private final class GroupingRewriter {
   let keySlots: SlotSet
   var aggregates: [AggregateItem]
   var groupings: [(keys: [Int], slot: FrameSlot)] = []
+  /// The words of subqueries; empty where no key has one.
+  private let written: [Int: Syntax.Query]
 
   /// - Parameter firsts: aggregates that stand for columns: see `addDependentKeys`.
-  init(_ binder: Binder, inputSlots: SlotSet, keys: [GroupKey], firsts: [AggregateItem]) {
+  init(_ binder: Binder, inputSlots: SlotSet, keys: [GroupKey], firsts: [AggregateItem], written: [Int: Syntax.Query]) {
     self.binder = binder
+    self.written = keys.contains(where: \.expression.hasSubplan) ? written : [:]
     self.inputSlots = inputSlots
     self.keys = keys
     aggregates = firsts
@@ -147,9 +152,20 @@ private final class GroupingRewriter {
     return nil
   }
 
+  /// A subquery is bound anew wherever it stands: `GROUP BY (SELECT …) HAVING (SELECT …) > 1` has two.
+  private func areAlike(_ a: Int, _ b: Int) -> Bool {
+    guard a != b, let first = written[a], let second = written[b] else { return a == b }
+    switch (binder.subqueries[a].kind, binder.subqueries[b].kind) {
+    case (.scalar, .scalar), (.exists, .exists), (.array, .array): return first.isWritten(as: second)
+    default: return false
+    }
+  }
+
   func rewrite(_ expression: TypedExpression) throws(SQLError) -> TypedExpression {
     try binder.meter.spend(8 * (1 + keys.count + aggregates.count))
-    if expression.constantValue == nil, let key = keys.first(where: { $0.expression.isSame(as: expression) }) {
+    if expression.constantValue == nil,
+      let key = keys.first(where: { $0.expression.isSame(as: expression, subqueries: areAlike) })
+    {
       return .column(key.slot, expression.type, at: expression.position)
     }
     switch expression.node {

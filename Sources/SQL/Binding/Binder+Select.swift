@@ -35,7 +35,7 @@ extension Binder {
     parts.setCalls = context.setCalls.filter { !before.contains($0.slots[0]) }
     if parts.isGrouped {
       try refuseRecursion(parts, scope)
-      plan = try group(plan, &parts)
+      plan = try group(plan, &parts, context)
     }
     if !parts.windows.isEmpty { plan = try windows(plan, &parts) }
     parts.areSetsLate = areSetsLate(parts)
@@ -212,11 +212,7 @@ extension Binder {
   private func output(repeatedBy syntax: Syntax.Expression, _ scope: Scope, _ clause: Clause) throws(SQLError) -> Int? {
     guard let outputs = scope.select?.outputsWithSubqueries else { return nil }
     try meter.spend(8 * outputs.count)
-    // To Swift two texts are equal that differ in how an accent is composed.
-    let same = outputs.first {
-      $0.syntax == syntax && $0.syntax.description.utf8.elementsEqual(syntax.description.utf8)
-    }
-    guard let place = same?.place else { return nil }
+    guard let place = outputs.first(where: { $0.syntax.isWritten(as: syntax) })?.place else { return nil }
     // A view follows what is renamed by the places of its names.
     if meanings != nil { _ = try bind(syntax, scope, clause) }
     return place

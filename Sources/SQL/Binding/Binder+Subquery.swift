@@ -29,6 +29,8 @@ extension Binder {
       bound.columns[0].expression = try resolver.settle(bound.columns[0].expression)
       type = bound.columns[0].expression.type
     }
+    // In a function that is compiled in its place, the same words are about other arguments each time.
+    if inlinedArguments == nil { scope.select?.writtenSubqueries[subqueries.count] = query }
     return add(BoundSubquery(kind: kind, query: bound, type: type, outer: []), [], at: position)
   }
 

@@ -5,13 +5,21 @@ package import Values
 extension TypedExpression {
   /// True when both compute the same value from the same frame (for volatile functions: would be written the same).
   package func isSame(as other: TypedExpression) -> Bool {
-    guard type.id == other.type.id, type.modifier == other.type.modifier || isColumn, isSameNode(other) else {
+    isSame(as: other, subqueries: ==)
+  }
+
+  /// The same, where `subqueries` tells which of those are.
+  func isSame(as other: TypedExpression, subqueries: (Int, Int) -> Bool) -> Bool {
+    guard type.id == other.type.id, type.modifier == other.type.modifier || isColumn else { return false }
+    if case (.subplan(let a, _), .subplan(let b, _)) = (node, other.node) {
+      guard subqueries(a, b) else { return false }
+    } else if !isSameNode(other) {
       return false
     }
     let mine = children
     let theirs = other.children
     guard mine.count == theirs.count else { return false }
-    for (a, b) in zip(mine, theirs) where !a.isSame(as: b) { return false }
+    for (a, b) in zip(mine, theirs) where !a.isSame(as: b, subqueries: subqueries) { return false }
     return true
   }
 
@@ -108,4 +116,9 @@ extension TypedExpression.CastMethod {
     default: false
     }
   }
+}
+
+extension Equatable where Self: CustomStringConvertible {
+  /// Of trees of syntax. To Swift two texts are equal that differ in how an accent is composed.
+  func isWritten(as other: Self) -> Bool { self == other && description.utf8.elementsEqual(other.description.utf8) }
 }

@@ -98,6 +98,8 @@ final class SelectContext {
   var outerGroupings: [(arguments: [TypedExpression], slot: FrameSlot)] = []
   /// Outputs with subqueries, by their places. Bound a second time, a subquery would be another one.
   var outputsWithSubqueries: [(syntax: Syntax.Expression, place: Int)] = []
+  /// The words of its subqueries that are values, by their numbers.
+  var writtenSubqueries: [Int: Syntax.Query] = [:]
 }
 
 /// A window, bound.

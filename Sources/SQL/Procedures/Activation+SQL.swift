@@ -24,7 +24,9 @@ extension Activation {
     do throws(SQLError) {
       guard Activation.isOverRows(statement) else {
         guard into == nil else { throw SQLError(.syntaxError, "INTO used with a command that cannot return data") }
-        try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
+        if let tag = try session.innerUtility(prepared, statement, isVolatile: program.isVolatile) {
+          countRows(in: tag)
+        }
         return renew()
       }
       let runner: StatementRunner
@@ -68,9 +70,11 @@ extension Activation {
         }())
     }
     let tag = unsafe try runner.run(session, arguments ?? [], lending: arguments == nil ? values : nil) { _ in }
-    rowCount = Int64(tag.split(separator: " ").last ?? "0") ?? 0
+    countRows(in: tag)
     if !isDynamic { setFound(rowCount > 0) }
   }
+
+  private func countRows(in tag: String) { rowCount = Int64(tag.split(separator: " ").last ?? "0") ?? 0 }
 
   private func run(
     _ runner: StatementRunner, _ statement: Syntax.Statement, _ into: Step.IntoStep, _ arguments: [Datum]?
@@ -231,7 +235,8 @@ extension Activation {
       guard into == nil, arguments.isEmpty else {
         throw SQLError(.featureNotSupported, "EXECUTE of CALL with INTO or USING is not supported", hint: "Say CALL.")
       }
-      return try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
+      try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
+      return
     }
     try run(prepared, statement, into, text: given.text, isDynamic: true, arguments)
   }

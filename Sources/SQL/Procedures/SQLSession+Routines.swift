@@ -185,14 +185,16 @@ extension SQLSession {
     if transaction?.isReadOnly == true { throw readOnlyError(verb) }
   }
 
-  /// A statement that is not over rows.
+  /// A statement that is not over rows; gives its tag, if it has one.
+  @discardableResult
   func innerUtility(
     _ prepared: PreparedStatement, _ statement: Syntax.Statement, isVolatile: Bool
-  ) throws(SQLError) {
+  ) throws(SQLError) -> String? {
     switch statement {
     case .transaction(let control):
       if case .setConstraints = control.kind { break }
-      return try innerControl(control)
+      try innerControl(control)
+      return nil
     case .vacuum(let vacuum) where !vacuum.isVacuum: break
     case .vacuum, .reindex, .checkpoint, .discard:
       throw SQLError(
@@ -209,8 +211,9 @@ extension SQLSession {
     stepAside()
     if isVolatile, transaction?.isolation == .readCommitted { try freshSnapshot() }
     if !statement.leavesTransactionUntouched { hasRun = true }
-    _ = try utility(statement, prepared, [], InnerSink(self))
+    let tag = try utility(statement, prepared, [], InnerSink(self))
     refreshEpoch()
+    return tag
   }
 
   /// What EXPLAIN or SHOW answers, as a query that gives the same rows; nil if they have several columns.
