@@ -24,9 +24,11 @@ final class ElementSet: @unchecked Sendable {
   }
 
   /// Compiles the condition of an operator.
-  static func condition(_ condition: TypedExpression, _ state: ExecutionState) throws(SQLError) -> CompiledExpression {
+  static func condition(
+    _ condition: TypedExpression, _ state: ExecutionState, round: Round? = nil
+  ) throws(SQLError) -> CompiledExpression {
     guard condition.contains({ if case .quantified = $0.node { true } else { false } }) else {
-      return try CompiledExpression(try SteadyValue.keeping(in: condition, state), asCondition: true)
+      return try CompiledExpression(try SteadyValue.keeping(in: condition, state, round: round), asCondition: true)
     }
     let hashed = try condition.rewritten { (part) throws(SQLError) in
       guard case .quantified(let subject, let array, let comparison, let isAll) = part.node,
@@ -41,7 +43,7 @@ final class ElementSet: @unchecked Sendable {
       }
       return TypedExpression(.call(function, [subject]), .bool, at: part.position)
     }
-    return try CompiledExpression(try SteadyValue.keeping(in: hashed, state), asCondition: true)
+    return try CompiledExpression(try SteadyValue.keeping(in: hashed, state, round: round), asCondition: true)
   }
 
   /// Whether it is made of nothing but constants, parameters, and subqueries that run once.

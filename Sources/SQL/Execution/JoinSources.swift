@@ -8,6 +8,8 @@ final class NestedLoopSource: EvaluatingSource {
   private let inner: RowSource
   private let condition: CompiledExpression?
   private let innerSlots: [FrameSlot]
+  /// The inner rows of one outer row.
+  private let round: Round
   private var hasOuter = false
   private var matched = false
 
@@ -18,7 +20,9 @@ final class NestedLoopSource: EvaluatingSource {
     self.kind = kind
     self.outer = outer
     self.inner = inner
-    self.condition = try condition.map { (c) throws(SQLError) in try CompiledExpression(c, asCondition: true) }
+    let round = Round(over: SlotSet(innerSlots))
+    self.round = round
+    self.condition = try condition.map { (c) throws(SQLError) in try ElementSet.condition(c, state, round: round) }
     self.innerSlots = innerSlots
     super.init(state)
   }
@@ -34,6 +38,7 @@ final class NestedLoopSource: EvaluatingSource {
         guard try outer.next() else { return false }
         hasOuter = true
         matched = false
+        round.begin()
         try inner.open()
       }
       try tick()

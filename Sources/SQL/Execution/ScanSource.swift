@@ -16,6 +16,8 @@ class TableSource: EvaluatingSource {
   final let base: FrameSlot
   final let keySlot: FrameSlot
   final let filter: CompiledExpression?
+  /// From one opening to the next.
+  private final let round: Round?
   final let filterPlaces: [Int]
   final let otherPlaces: [Int]
   private final let filterDecoder: RowDecoder
@@ -29,8 +31,10 @@ class TableSource: EvaluatingSource {
     layout = plan.scan.table.layout
     base = plan.scan.base
     keySlot = plan.scan.keySlot ?? -1
+    let round = plan.filter == nil || plan.path.isPoint ? nil : Round(over: plan.scan.slots)
+    self.round = round
     filter = try plan.filter.map { (f) throws(SQLError) in
-      plan.path.isPoint ? try CompiledExpression(f, asCondition: true) : try ElementSet.condition(f, state)
+      round == nil ? try CompiledExpression(f, asCondition: true) : try ElementSet.condition(f, state, round: round)
     }
     filterPlaces = plan.filterPlaces
     otherPlaces = plan.otherPlaces
@@ -45,6 +49,7 @@ class TableSource: EvaluatingSource {
   final func begin() throws(SQLError) {
     refresh()
     arena.reset()
+    round?.begin()
     if let asOf {
       let version = unsafe try asOf.value(frame, &context)
       guard !version.isNull, version.int >= 0 else {

@@ -1,52 +1,87 @@
 internal import Syntax
 internal import Values
 
+/// An operator's pass over its own rows, during which those around it stay what they are.
+final class Round {
+  /// The slots that differ from row to row.
+  fileprivate let own: SlotSet
+  @safe @exclusivity(unchecked) fileprivate private(set) var number = 0
+
+  init(over own: SlotSet) { self.own = own }
+  func begin() { number &+= 1 }
+}
+
 /// A part of an expression that is the same for all rows, and yet no constant: `now() - interval '1 day'`,
-/// `current_setting('app.tenant')::int`, `to_tsquery($1)`. The first row that gets to it computes it, once in an execution.
+/// `current_setting('app.tenant')::int`, `to_tsquery($1)`. The first row that gets to it computes it: once in an execution, or in
+/// a round where it reads an outer row.
 final class SteadyValue: @unchecked Sendable {
   // Unchecked: it is called by the expression of one operator, which one thread at a time runs.
   private let expression: CompiledExpression
+  private let round: Round?
   private let arena = Arena(initialBytes: 64)
   private var value = Value.null
   private var generation = -1
+  private var roundNumber = 0
   /// `set_config()` may change what it is in the middle of a statement.
   private var settings: UInt64 = 0
 
-  private init(_ expression: TypedExpression) throws(SQLError) { self.expression = try CompiledExpression(expression) }
+  private init(_ expression: TypedExpression, _ round: Round?) throws(SQLError) {
+    self.expression = try CompiledExpression(expression)
+    self.round = round
+  }
 
   /// The expression with its largest such parts kept.
-  static func keeping(in expression: TypedExpression, _ state: ExecutionState) throws(SQLError) -> TypedExpression {
+  static func keeping(
+    in expression: TypedExpression, _ state: ExecutionState, round: Round? = nil
+  ) throws(SQLError) -> TypedExpression {
     // A function of the user's may change what others tell of the catalog.
-    guard expression.contains(isKept), !state.plan.callsVolatileRoutines else { return expression }
-    func replaced(_ part: TypedExpression) throws(SQLError) -> TypedExpression {
-      guard isKept(part) else { return try part.mapChildren(replaced) }
-      let steady = try SteadyValue(part)
+    guard expression.contains({ isKept($0, round) }), !state.plan.callsVolatileRoutines else { return expression }
+    func replaced(_ part: TypedExpression, _ round: Round?) throws(SQLError) -> TypedExpression {
+      guard isKept(part, round) else {
+        return try part.mapChildren { (child) throws(SQLError) in try replaced(child, round) }
+      }
+      let steady =
+        part.contains(\.isColumn) ? try SteadyValue(try replaced(part, nil), round) : try SteadyValue(part, nil)
       let function = ScalarFunction("steady", [], returns: part.type.id, .stable, strict: false) {
         (_, c) throws(SQLError) in try steady.value(&c)
       }
       return TypedExpression(.call(function, []), part.type, at: part.position)
     }
-    return try replaced(expression)
+    return try replaced(expression, round)
   }
 
-  /// Whether it does some work, over nothing but constants and parameters. Functions of users run as often as they are called,
-  /// but for those that are compiled in their place.
-  static func isKept(_ expression: TypedExpression) -> Bool {
+  /// Whether it does some work, over nothing but constants, parameters, and the rows around a round. Functions of users run as
+  /// often as they are called, but for those that are compiled in their place.
+  static func isKept(_ expression: TypedExpression, _ round: Round? = nil) -> Bool {
     switch expression.node {
     case .call, .cast(_, .function): break
     case .cast(let inner, _) where !inner.children.isEmpty: break
+    case .array, .cast: guard round != nil, expression.contains(\.isColumn) else { return false }
     default: return false
     }
-    return expression.type.id != .record
-      && !expression.contains { part in
-        switch part.node {
-        case .constant, .parameter, .array, .coalesce, .nullif: false
-        case .call(let function, _), .cast(_, .function(let function)):
-          !isBuiltIn(function)
-        case .cast: false
-        default: true
-        }
+    let isSteady = !expression.contains { part in
+      switch part.node {
+      case .constant, .parameter, .array, .coalesce, .nullif: false
+      case .column(let slot): round?.own.contains(slot) ?? true
+      case .call(let function, _), .cast(_, .function(let function)):
+        !isBuiltIn(function)
+      case .cast: false
+      default: true
       }
+    }
+    guard isSteady, expression.type.id != .record else { return false }
+    return !expression.contains(\.isColumn) || expression.contains(isCostly)
+  }
+
+  /// Whether it takes longer than to ask for what was kept: a round may have a single row.
+  private static func isCostly(_ part: TypedExpression) -> Bool {
+    switch part.node {
+    case .call(let function, _): function.intrinsic == nil
+    case .array: true
+    case .cast(_, .relabel): false
+    case .cast: !(ValueOrder(part.type.id)?.kind == .int || ValueOrder(part.type.id)?.kind == .double)
+    default: false
+    }
   }
 
   /// Whether it comes down to built-in functions that are not volatile.
@@ -62,12 +97,13 @@ final class SteadyValue: @unchecked Sendable {
 
   private func value(_ context: inout EvaluationContext) throws(SQLError) -> Value {
     let state = try ExecutionState.of(context)
-    if unsafe generation != state.generation || settings != state.services.settingsGeneration {
+    let number = round?.number ?? 0
+    if unsafe generation != state.generation || number != roundNumber || settings != state.services.settingsGeneration {
       settings = state.services.settingsGeneration
       generation = -1
-      let computed = Datum(try expression.value(state.frame, &context))
+      let computed = try expression.value(state.frame, &context)
       arena.reset()
-      (value, generation) = (computed.value(in: arena), unsafe state.generation)
+      (value, generation, roundNumber) = (computed.copied(into: arena), unsafe state.generation, number)
     }
     return value
   }

@@ -42,7 +42,7 @@ final class JoinPlanner {
       order.conditions.append(
         JoinOrder.Condition(
           relations: condition.relations, selectivity: beyondParts(condition.expression, together / max(known, 1e-9)),
-          isEquality: condition.expression.comparison?.0 == .equal))
+          isEquality: condition.expression.anyComparison?.0 == .equal))
     }
     for index in cluster.leaves.indices { addRelation(index) }
     order.mustStop = { planner.mustStop(after: 256) }
@@ -83,7 +83,7 @@ final class JoinPlanner {
       for part in leaf.on {
         order.conditions.append(
           JoinOrder.Condition(
-            relations: relation.requires | bit(index), selectivity: 1, isEquality: part.comparison?.0 == .equal))
+            relations: relation.requires | bit(index), selectivity: 1, isEquality: part.anyComparison?.0 == .equal))
       }
     }
     if let table { relation.keys = keys(of: table, index) }
@@ -116,7 +116,7 @@ final class JoinPlanner {
     var partners = max(base.rows, 0.001)
     var others: [TypedExpression] = []
     for part in leaf.on {
-      guard let (comparison, a, b) = part.comparison, comparison == .equal else {
+      guard let (comparison, a, b) = part.anyComparison, comparison == .equal else {
         others.append(part)
         continue
       }

@@ -13,6 +13,14 @@ package struct MembersPlan: Sendable {
   package var order: [SortKey] = []
   /// What is kept of each part's next row then.
   package var saved: [FrameSlot] = []
+
+  /// The pruning that all parts go by first, if it leaves one partition.
+  var choice: PartitionPruning? {
+    guard let first = pruning.first, first.path.equal.count == first.map.columns.count,
+      first.path.equal.allSatisfy(\.isSingle), parts.allSatisfy({ $0.tests.first?.pruning == 0 })
+    else { return nil }
+    return first
+  }
 }
 
 /// Whether a partition is among those that a table's conditions leave when the statement runs.

@@ -75,25 +75,7 @@ extension Planner {
     ] where column.columnSlot != nil {
       if let plain = compared(column, op, with: value) { return plain }
     }
-    // Of two relations' columns: as one type they can be hashed.
-    guard comparison == .equal, operands.allSatisfy({ !slots($0).isEmpty }) else { return expression }
-    let wider = operands.contains { $0.type.id == .timestamptz } ? SQLType.timestamptz : .timestamp
-    let alike = operands.compactMap { moment($0, as: wider) }
-    guard alike.count == 2 else { return expression }
-    return (try? binder.resolver.operatorCall("=", alike[0], alike[1], at: expression.position)) ?? expression
-  }
-
-  /// A day beyond all timestamps becomes a number that is none.
-  private func moment(_ value: TypedExpression, as type: SQLType) -> TypedExpression? {
-    guard let cast = try? binder.resolver.coerce(value, to: type, .implicit) else { return nil }
-    guard value.type.id == .date else { return cast }
-    let last = Calendar.endTimestamp / Calendar.microsecondsPerDay - 1
-    let tests = [(">", last), ("<", DateTime.dateInfinity)].compactMap {
-      try? binder.resolver.operatorCall($0, value, .constant(.int($1), .date), at: nil)
-    }
-    guard tests.count == 2, !value.callsVolatile else { return nil }
-    let isFar = TypedExpression(.and(tests), .bool)
-    return TypedExpression(.cases(operand: nil, [(isFar, .constant(.int(.max - 1), type))], otherwise: cast), type)
+    return expression
   }
 
   /// The comparison as one of two values of the column's type; nil where it must stay as it is.

@@ -1,7 +1,7 @@
 internal import Platform
 internal import Values
 
-// Whether a partial index has all rows that a statement asks for. What cannot be shown counts as not so.
+// Whether a partial index has all rows that a statement asks for, and whether a table's checks leave it none. What cannot be shown counts as not so.
 
 extension Planner {
   /// The parts of an index's predicate, over the scan's slots; nil unless every row that satisfies the conditions satisfies
@@ -13,6 +13,18 @@ extension Planner {
     guard let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) else { return nil }
     let parts = parts(of: bound.shifted(by: scan.base))
     return parts.allSatisfy { follows($0, from: conditions) } ? parts : nil
+  }
+
+  /// Whether a check is false for every row that satisfies the conditions, so that the table has none of them.
+  func isRuledOut(_ scan: TableScan, by conditions: [TypedExpression]) -> Bool {
+    guard scan.asOf == nil, conditions.contains(where: \.goesByOrder) else { return false }
+    return scan.table.checks.contains { check in
+      guard check.isValidated, let bound = try? binder.rowCondition(check.expression.tree, scan.table, .check),
+        bound.volatility == .immutable
+      else { return false }
+      let broken = parts(of: TypedExpression(.not(bound.shifted(by: scan.base)), .bool))
+      return broken.allSatisfy { follows($0, from: conditions) }
+    }
   }
 
   private func follows(_ part: TypedExpression, from conditions: [TypedExpression]) -> Bool {

@@ -269,8 +269,8 @@ extension Planner {
   func hashKey(
     _ condition: TypedExpression, _ leftSlots: SlotSet, _ rightSlots: SlotSet
   ) -> HashKey? {
-    guard let (comparison, a, b) = condition.comparison, comparison == .equal,
-      let left = ValueOrder(a.type.id), let right = ValueOrder(b.type.id), left == right
+    guard let (a, b) = condition.equated, let left = ValueOrder(a.type.id), let right = ValueOrder(b.type.id),
+      left == right
     else { return nil }
     let aSlots = slots(a)
     let bSlots = slots(b)

@@ -32,7 +32,16 @@ extension Planner {
       if let node = merged(ordered, wanted, saved: saved, follows: isReverse != nil) { return node }
     }
     let rows = plan.parts.reduce(0) { $0 + $1.plan.rows }
-    return PlanNode(.members(plan), rows: rows, cost: plan.parts.reduce(0) { $0 + $1.plan.cost } + rows * Cost.output)
+    return PlanNode(.members(plan), rows: rows, cost: cost(of: plan) + rows * Cost.output)
+  }
+
+  /// Where one partition is chosen when the statement runs, a large one is likelier than a small one.
+  private func cost(of plan: MembersPlan) -> Double {
+    let all = plan.parts.reduce(0) { $0 + $1.plan.cost }
+    guard plan.choice != nil else { return all }
+    var costs: [Int: Double] = [:]
+    for part in plan.parts { costs[part.tests[0].place, default: 0] += part.plan.cost }
+    return Cost.seek + costs.values.sorted().reduce(0) { $0 + $1 * $1 } / max(all, 1)
   }
 
   /// The tables below `table` that hold rows which may satisfy the conditions.

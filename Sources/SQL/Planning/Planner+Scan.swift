@@ -60,6 +60,9 @@ extension Planner {
       return members(of: scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
     let conditions = scan.guards.filter { $0.constantValue != .bool(true) } + ordered(filters)
+    if scan.isMember, !scan.table.isPartition, isRuledOut(scan, by: conditions) {
+      return PlanNode(.empty, rows: 0, cost: 0)
+    }
     let own = scan.slots
     let keys = KeyConditions.find(conditions.map(\.withoutRelabelledOperands), own: own) { self.slots($0) }
     let total = rows(scan.table)

@@ -66,8 +66,9 @@ extension Planner {
     case .quantified(let comparisons, false, false) where !isAnti:
       for (index, function) in comparisons.enumerated() {
         let column = subquery.query.columns[index].expression
-        guard function.comparison(arguments[index].type.id, column.type.id) == .equal else { return nil }
-        conditions.append(TypedExpression(.call(function, [arguments[index], column]), .bool, at: condition.position))
+        let equality = TypedExpression(.call(function, [arguments[index], column]), .bool, at: condition.position)
+        guard equality.anyComparison?.0 == .equal else { return nil }
+        conditions.append(equality)
       }
     default: return nil
     }

@@ -48,6 +48,18 @@ extension TypedExpression {
     else { return nil }
     return function.symbol.flatMap(Intrinsic.Comparison.init(symbol:)).map { ($0, operands[0], operands[1]) }
   }
+
+  /// The sides of an equality, as values that are hashed alike: a date or a timestamp becomes what it is compared with.
+  var equated: (TypedExpression, TypedExpression)? {
+    guard let (comparison, a, b) = anyComparison, comparison == .equal else { return nil }
+    guard a.type.id.isDay, a.type.id != b.type.id else { return (a, b) }
+    let type: TypeID = a.type.id == .timestamptz || b.type.id == .timestamptz ? .timestamptz : .timestamp
+    func converted(_ side: TypedExpression) -> TypedExpression {
+      side.type.id == type
+        ? side : TypedExpression(.call(ConvertedBounds.equal(side.type.id, as: type), [side]), SQLType(type))
+    }
+    return (converted(a), converted(b))
+  }
 }
 
 extension ScalarFunction {

@@ -27,11 +27,6 @@ package struct DoubleSum: BitwiseCopyable {
   }
 }
 
-struct BooleanState: BitwiseCopyable {
-  var isSet = false
-  var value = false
-}
-
 struct BitState: BitwiseCopyable {
   var isSet = false
   var value: Int64 = 0

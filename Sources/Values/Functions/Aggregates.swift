@@ -127,17 +127,7 @@ extension FunctionRegistry {
 
   private mutating func addBooleans() {
     for (name, isAnd) in [("bool_and", true), ("every", true), ("bool_or", false)] {
-      aggregate(
-        name, [.bool], .bool, start: BooleanState(),
-        { (s, a, _) throws(SQLError) in
-          s.value = s.isSet ? (isAnd ? s.value && a[0].bool : s.value || a[0].bool) : a[0].bool
-          s.isSet = true
-        },
-        combine: { (s, t, _) throws(SQLError) in
-          guard t.isSet else { return }
-          s.value = s.isSet ? (isAnd ? s.value && t.value : s.value || t.value) : t.value
-          s.isSet = true
-        }, finish: { (s, _) throws(SQLError) in s.isSet ? Value(s.value) : .null })
+      add(AggregateFunction.extreme(name, .bool, .bool, ValueOrder(.bool)!, maximum: !isAnd))
     }
     for type in [TypeID.int2, .int4, .int8] {
       for (name, op) in [("bit_and", 0), ("bit_or", 1), ("bit_xor", 2)] {

@@ -26,6 +26,16 @@ package enum ConvertedBounds {
     }
   }
 
+  /// Gives the timestamp or instant that a date or timestamp equals, and null where it equals none.
+  package static func equal(_ source: TypeID, as target: TypeID) -> ScalarFunction {
+    ScalarFunction(target == .timestamp ? "timestamp" : "timestamptz", [source], returns: target, .stable) {
+      (a, c) throws(SQLError) in
+      let moment = DateArithmetic.common(a[0].int, source, withZone: target == .timestamptz, c.format.timeZone)
+      if moment == .max || moment == .min { return Value(Int64(clamping: moment)) }
+      return Int64(exactly: moment).map { Value($0) } ?? .null
+    }
+  }
+
   /// In microseconds. Where clocks are set, a later time on them may be an earlier instant: the offsets of both sides count.
   private static func offset(near instant: Int64, _ zone: TimeZone, isLeast: Bool) -> Int64 {
     let day = Calendar.microsecondsPerDay

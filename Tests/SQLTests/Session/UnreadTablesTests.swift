@@ -1,7 +1,8 @@
 import SQL
 import Testing
 
-/// Tables that a statement names and need not read, or not whole. Their answers are in `searched_indexes.golden`.
+/// Tables that a statement names and need not read, or not whole. Their answers are in `searched-indexes.golden`
+/// and `unread-tables.golden`.
 @Suite struct UnreadTablesTests {
   private func plan(_ definitions: String, _ query: String) throws -> String {
     let session = try TestSQL().session()
@@ -28,6 +29,42 @@ import Testing
       CREATE TABLE mixed PARTITION OF job FOR VALUES IN ('lost', 'new')
       """, "SELECT * FROM job WHERE \(condition)")
     #expect(plan.contains("on rest") && plan.contains("on mixed") && !plan.contains("on past"), "\(plan)")
+  }
+
+  @Test(arguments: ["id = 12", "id >= 10", "id IN (10, 30)", "kind = 'b' AND id > 0"])
+  func childrenAreLeftOutByTheirChecks(_ condition: String) throws {
+    let plan = try plan(
+      """
+      CREATE TABLE log (id int, kind text); CREATE TABLE low (CHECK (id >= 0 AND id < 10), CHECK (kind = 'a')) INHERITS (log);
+      CREATE TABLE high (CHECK (id BETWEEN 10 AND 19)) INHERITS (log)
+      """, "SELECT * FROM log WHERE \(condition)")
+    #expect(plan.contains("on high") && !plan.contains("on low"), "\(plan)")
+  }
+
+  @Test(arguments: [("1", "Nested Loop"), ("generate_series(1, 50)", "Hash")])
+  func fewRowsChooseTheirPartitions(_ regions: String, _ join: String) throws {
+    let parts = (0..<10).map { "CREATE TABLE sale_\($0) PARTITION OF sale FOR VALUES IN (\($0));" }
+    let plan = try plan(
+      """
+      CREATE TABLE sale (region int) PARTITION BY LIST (region); \(parts.joined())
+      INSERT INTO sale SELECT i % 10 FROM generate_series(1, 5000) i; CREATE TABLE chosen (id) AS SELECT \(regions); ANALYZE
+      """, "SELECT * FROM sale WHERE region IN (SELECT id FROM chosen)")
+    #expect(plan.contains(join) && plan.contains("Join Filter") == false, "\(plan)")
+  }
+
+  @Test(arguments: [
+    ("* FROM few JOIN many ON many.ts = few.tz", "using by_ts"), ("* FROM many a JOIN many b ON a.d = b.tz", "Hash Join"),
+    ("* FROM many WHERE d IN (SELECT tz FROM few)", "Hash Semi Join"), ("bool_or(late) FROM many", "using by_late"),
+  ])
+  func rowsAreNotTriedOneByOne(_ query: String, _ expected: String) throws {
+    let plan = try plan(
+      """
+      CREATE TABLE many (d date, ts timestamp, tz timestamptz, late bool);
+      CREATE INDEX by_ts ON many (ts); CREATE INDEX by_late ON many (late);
+      INSERT INTO many SELECT d, d, d, false FROM generate_series(date '2000-01-01', '2009-12-31', '1 day') d;
+      CREATE TABLE few AS SELECT * FROM many LIMIT 5; ANALYZE
+      """, "SELECT \(query)")
+    #expect(plan.contains(expected), "\(plan)")
   }
 
   @Test(arguments: [
