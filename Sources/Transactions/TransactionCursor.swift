@@ -187,25 +187,70 @@ package final class TransactionCursor {
     rows = batch
     unsafe taken = 0
     let withKeys = withKeys || isRemembering
-    guard !mergesOwn else {
-      batch.begin(1, withKeys: withKeys)
-      if try next() { unsafe batch.add(key, value) }
-      return batch.count
-    }
+    (isBatched, current) = (false, .none)
+    if mergesOwn { try merge(into: batch, withKeys: withKeys) } else { try fill(batch, withKeys: withKeys) }
+    isBatched = batch.count > 0
+    if isBatched { current = .engine } else { finishRange() }
+    return batch.count
+  }
+
+  private func fill(_ batch: RowBatch, withKeys: Bool) throws(TransactionError) {
     do throws(StorageError) {
       try engineCursor.next(into: batch, atMost: batchLimit, withKeys: withKeys)
     } catch {
-      isBatched = false
-      current = .none
       try transaction.readAgain(after: error) { () throws(StorageError) in
         try engineCursor.reopen(in: transaction.manager.engine)
         try engineCursor.next(into: batch, atMost: batchLimit, withKeys: withKeys)
       }
     }
     batchLimit = min(batchLimit * 4, RowBatch.mostRows)
-    isBatched = batch.count > 0
-    if isBatched { current = .engine } else { finishRange() }
-    return batch.count
+  }
+
+  /// The snapshot's rows that are read and not merged yet, from `aheadPosition` on.
+  private var ahead: RowBatch?
+  private var aheadPosition = 0
+
+  /// The batch borrows its values, so it ends where the rows ahead do, and with a row of the transaction's own.
+  private func merge(into batch: RowBatch, withKeys: Bool) throws(TransactionError) {
+    let ahead = self.ahead ?? RowBatch()
+    self.ahead = ahead
+    batch.clear()
+    while batch.count == 0 {
+      if aheadPosition == ahead.count, !isEngineDone {
+        aheadPosition = 0
+        try fill(ahead, withKeys: true)
+        isEngineDone = ahead.count == 0
+      }
+      // An own row comes before, or in the place of, one that is ahead, or alone.
+      batch.begin(ahead.count - aheadPosition, withKeys: withKeys)
+      try advanceOwn()
+      let comparison = takeBeforeOwn(of: ahead, into: batch)
+      if isOwnDone, isEngineDone { return }
+      guard !isOwnDone, comparison != nil || isEngineDone else { continue }
+      // The own state of a key hides the snapshot's.
+      if comparison == 0 { aheadPosition += 1 }
+      if ownKind == WriteBatch.Kind.put.rawValue { unsafe batch.add(ownKey, ownValue) }
+      isOwnConsumed = true
+    }
+  }
+
+  /// Takes the rows ahead that come before the next own key. Returns how the first that does not compares with it; nil if all do.
+  private func takeBeforeOwn(of ahead: RowBatch, into batch: RowBatch) -> Int? {
+    let count = ahead.count
+    func compared(_ place: Int) -> Int { unsafe order(ahead.key(place), ownKey) * (isReverse ? -1 : 1) }
+    guard aheadPosition < count else { return nil }
+    let areAllBefore = isOwnDone || compared(count - 1) < 0
+    let hasDeletions = unsafe transaction.writes.hasRangeDeletions
+    for place in aheadPosition..<count {
+      if !areAllBefore, case let comparison = compared(place), comparison >= 0 {
+        aheadPosition = place
+        return comparison
+      }
+      if hasDeletions, unsafe transaction.writes.isRangeDeleted(ahead.key(place), asOf: sequence) { continue }
+      unsafe batch.add(ahead.key(place), ahead.value(place))
+    }
+    aheadPosition = count
+    return nil
   }
 
   // MARK: The transaction's own writes
@@ -393,9 +438,9 @@ package final class TransactionCursor {
   }
 
   /// Begins anew with another range, as a new cursor would, for a fraction of what one costs. False where it takes a new one:
-  /// this one runs backwards or remembers what it passes over, or the transaction is over or has written to the range.
+  /// this one remembers what it passes over, or the transaction is over or has written to the range.
   package func move(to other: KeyRange) throws(TransactionError) -> Bool {
-    guard isOpen, !isReverse, !mergesOwn, !isRemembering, transaction.state == .active,
+    guard isOpen, !mergesOwn, !isRemembering, transaction.state == .active,
       try transaction.currentSnapshot() == hold.version, !(transaction.staged?.touches(other) ?? false)
     else { return false }
     transaction.settle()
@@ -465,6 +510,7 @@ package final class TransactionCursor {
     if mergesOwn { unsafe transaction.writes.closeCursor(sequence) }
     memory = nil
     staged = nil
+    ahead?.clear()
     rows?.clear()
     rows = nil
     isBatched = false

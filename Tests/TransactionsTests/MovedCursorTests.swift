@@ -21,8 +21,8 @@ import Transactions
     return found
   }
 
-  @Test(arguments: [1, 2, 3] as [UInt64])
-  func givesWhatANewOneGives(_ seed: UInt64) throws {
+  @Test(arguments: [1, 2, 3] as [UInt64], [false, true])
+  func givesWhatANewOneGives(_ seed: UInt64, _ reverse: Bool) throws {
     var random = SeededRandomness(seed: seed)
     let database = try TestDatabase()
     var moved = 0
@@ -39,14 +39,14 @@ import Transactions
       let reader = try database.begin(.readCommitted)
       if round == 5 { for number in 0..<20 { try reader.put(key(number * 20), [99]) } }
       let inBatches = random.oneIn(2)
-      var cursor = try reader.cursor(KeyRange(lower: key(0), upper: key(10)))
+      var cursor = try reader.cursor(KeyRange(lower: key(0), upper: key(10)), reverse: reverse)
       for _ in 0..<60 {
         // Some ranges are left before their end.
         if random.oneIn(2) { _ = try rest(cursor, inBatches: inBatches) } else if !inBatches { _ = try cursor.next() }
         let first = random.below(500)
         let range = KeyRange(lower: key(first), upper: key(first + random.below(40)))
-        if try cursor.move(to: range) { moved += 1 } else { cursor = try reader.cursor(range) }
-        let expected = try rest(try reader.cursor(range), inBatches: false)
+        if try cursor.move(to: range) { moved += 1 } else { cursor = try reader.cursor(range, reverse: reverse) }
+        let expected = try rest(try reader.cursor(range, reverse: reverse), inBatches: false)
         #expect(try rest(cursor, inBatches: inBatches) == expected, "round \(round), \(range)")
       }
       if round == 5 { cursor.close() }
@@ -56,5 +56,27 @@ import Transactions
       cursor.close()
     }
     #expect(moved > 100)
+  }
+
+  /// Few writes lie between long runs of the snapshot, many take turns with it.
+  @Test(arguments: [1, 8, 900], [false, true])
+  func batchesHaveTheTransactionsOwnWrites(_ writes: Int, _ reverse: Bool) throws {
+    var random = SeededRandomness(seed: UInt64(writes))
+    let database = try TestDatabase()
+    let writer = try database.begin(.readCommitted)
+    for number in 5..<1500 where !random.oneIn(5) { try writer.put(key(number), key(number)) }
+    try writer.commit()
+    try database.engine.flush()
+    for round in 0..<20 {
+      let reader = try database.begin(.readCommitted)
+      defer { reader.rollback() }
+      for step in 0..<writes {
+        let number = step == 0 && round < 6 ? [0, 1600][round % 2] : random.below(1500)
+        if random.oneIn(3) { try reader.delete(key(number)) } else { try reader.put(key(number), [UInt8(round)]) }
+        if step == 3, round % 5 == 0 { try reader.deleteRange(key(number), key(number + 400)) }
+      }
+      let cursors = try (0..<2).map { _ in try reader.cursor(KeyRange(prefix: [UInt8(ascii: "k")]), reverse: reverse) }
+      #expect(try rest(cursors[0], inBatches: true) == rest(cursors[1], inBatches: false), "round \(round)")
+    }
   }
 }

@@ -348,6 +348,9 @@ final class IndexScanSource: TableSource {
   @exclusivity(unchecked) private var position = 0
   private var rowKey = ByteBuffer(capacity: 64)
   @safe @exclusivity(unchecked) private var isSkipping = false
+  /// The rows that were fetched since it was opened.
+  @safe @exclusivity(unchecked) private var fetchCount = 0
+  private var neighbours: NeighbourRows?
   private let entryFilter: CompiledExpression?
   /// Columns to take from the entry: the index's in order, then the primary key's; nil for those that nobody needs.
   private let entryColumns: [(column: KeyColumn, slot: FrameSlot?)]
@@ -418,17 +421,27 @@ final class IndexScanSource: TableSource {
           return true
         }
         try IndexEntry.rowKey(entry, key: key, table: plan.scan.table.storage, into: &rowKey)
-        let fetched = unsafe try sqlErrors({ () throws(TransactionError) in
-          unsafe try transaction.get(rowKey.bytes.buffer)
-        })
-        guard let row = unsafe fetched else { throw IndexEntry.missingRow(plan) }
-        guard try accept(unsafe Bytes(row)) else { continue }
-        own()
+        guard try readRow(isRemembered: cursor.isRemembering) else { continue }
         if keySlot >= 0 { frame[keySlot] = Value(arena.copy(rowKey.bytes)) }
         return true
       }
       self.cursor.rest(isLast: !plan.path.hasBounds)
     }
+  }
+
+  /// Puts the row under `rowKey` into the frame; false if the filter does not let it pass.
+  private func readRow(isRemembered: Bool) throws(SQLError) -> Bool {
+    fetchCount += 1
+    if fetchCount > NeighbourRows.leastRows, !isRemembered {
+      if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage) }
+      if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
+    }
+    let fetched = unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(rowKey.bytes.buffer)
+    }
+    guard let row = unsafe fetched else { throw IndexEntry.missingRow(plan) }
+    guard try accept(unsafe Bytes(row)) else { return false }
+    own()
+    return true
   }
 
   /// Without a filter an entry is a row, which need not be fetched.
@@ -476,6 +489,7 @@ final class IndexScanSource: TableSource {
 
   private func pause() {
     cursor.rest(isLast: !plan.path.hasBounds)
+    (fetchCount, neighbours) = (0, nil)
     unsafe position = 0
     unsafe rowCount = 0
   }

@@ -163,9 +163,9 @@ package final class EngineCursor {
     let state = unsafe holder.state
     // Of what is staged the cursor has only what the first range needed.
     guard state.staged.isEmpty else { return false }
-    let deletions = state.memtables.flatMap(\.rangeDeletions) + state.tables.rangeDeletions(in: other)
-    guard direction == .forward, !deletions.contains(where: { $0.concerns(other, at: snapshot) }),
-      unsafe cursor.begin(other)
+    func concern(_ deletions: [RangeDeletions]) -> Bool { deletions.contains { $0.concerns(other, at: snapshot) } }
+    guard !state.memtables.contains(where: { concern($0.rangeDeletions) }),
+      !concern(state.tables.rangeDeletions(in: other)), unsafe cursor.begin(other)
     else { return false }
     range = other
     return true

@@ -105,8 +105,7 @@ package final class RangeDeletions: @unchecked Sendable {
 
   /// Whether it hides anything of `range` from `snapshot`: otherwise a cursor need not ask about each key.
   func concerns(_ range: KeyRange, at snapshot: Version) -> Bool {
-    let lower = OwnedBytes(range.lower)
-    var index = unsafe firstIndex(endingAfter: lower.bytes)
+    var index = unsafe range.lower.withUnsafeBytes { unsafe firstIndex(endingAfter: $0) }
     while index < count {
       let fragment = unsafe self[index]
       if let upper = range.upper, unsafe upper.withUnsafeBytes({ unsafe compareKeys(fragment.start, $0) }) >= 0 {

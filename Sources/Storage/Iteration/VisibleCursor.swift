@@ -70,7 +70,7 @@ package final class VisibleCursor<Base: InternalCursor> {
 
   /// Begins anew with another range; false where range deletions are in the way, which were looked up for the first one.
   func begin(_ range: KeyRange) -> Bool {
-    guard isForward, !hasDeletions, let upper, let end = range.upper else { return false }
+    guard !hasDeletions, let upper, let end = range.upper else { return false }
     unsafe range.lower.withUnsafeBytes { unsafe lower.assign($0) }
     unsafe end.withUnsafeBytes { unsafe upper.assign($0) }
     unsafe lastKey.assign(UnsafeRawBufferPointer(start: nil, count: 0))

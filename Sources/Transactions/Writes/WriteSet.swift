@@ -270,6 +270,8 @@ struct WriteSet {
     return unsafe !ranges.isEmpty && isRangeDeleted(key, asOf: sequence) ? .deleted : .nothing
   }
 
+  var hasRangeDeletions: Bool { unsafe ranges.count > 0 }
+
   /// - Parameter first: operations up to it do not count.
   func isRangeDeleted(_ key: UnsafeRawBufferPointer, after first: UInt64 = 0, asOf sequence: UInt64) -> Bool {
     for index in 0..<(unsafe ranges.count) {

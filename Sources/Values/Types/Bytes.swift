@@ -120,12 +120,14 @@ internal import Glibc
   package var array: [UInt8] { unsafe [UInt8](buffer) }
   /// A copy, with `other` behind it.
   package func array(and other: Bytes) -> [UInt8] {
-    unsafe [UInt8](unsafeUninitializedCapacity: count + other.count) { target, used in
+    // Without its zeros an array is made by code that asks the runtime for its type.
+    var joined = [UInt8](repeating: 0, count: count + other.count)
+    unsafe joined.withUnsafeMutableBytes { target in
       guard let first = target.baseAddress else { return }
-      unsafe UnsafeMutableRawPointer(first).copyMemory(from: pointer, byteCount: count)
-      unsafe UnsafeMutableRawPointer(first + count).copyMemory(from: other.pointer, byteCount: other.count)
-      used = count + other.count
+      unsafe first.copyMemory(from: pointer, byteCount: count)
+      unsafe (first + count).copyMemory(from: other.pointer, byteCount: other.count)
     }
+    return joined
   }
 
   /// Calls `body` with the bytes of `array`, which live until it returns.

@@ -53,7 +53,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("* FROM few JOIN many ON many.ts = few.tz", "using by_ts"), ("* FROM many a JOIN many b ON a.d = b.tz", "Hash Join"),
+    ("* FROM few JOIN many ON many.ts = few.tz", "using by_ts"),
+    ("* FROM many a JOIN many b ON a.d = b.tz", "Hash Join"),
     ("* FROM many WHERE d IN (SELECT tz FROM few)", "Hash Semi Join"), ("bool_or(late) FROM many", "using by_late"),
   ])
   func rowsAreNotTriedOneByOne(_ query: String, _ expected: String) throws {

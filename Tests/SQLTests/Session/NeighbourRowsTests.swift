@@ -1,0 +1,30 @@
+import SQL
+import Testing
+
+/// An index gives the same rows however they lie in their table.
+@Suite struct NeighbourRowsTests {
+  @Test(arguments: [
+    "id", "-id", "id + id * 7 % 13", "-id - id * 7 % 29", "id % 3 * 10000 + id", "id * 7919 % 3001",
+    "id / 300 % 2 * 10000 + id", "CASE WHEN id % 200 < 100 THEN id ELSE 9000 - id END",
+  ])
+  func rowsAreThoseOfTheirEntries(_ place: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, place int, note text); CREATE INDEX by_place ON t (place, id);
+      INSERT INTO t SELECT id, \(place), repeat(id::text, id % 40) FROM generate_series(1, 3000) id;
+      DELETE FROM t WHERE id % 97 = 0; ANALYZE; BEGIN
+      """)
+    for change in ["SELECT", "UPDATE t SET note = 'new' WHERE id % 50 = 0", "DELETE FROM t WHERE id % 70 < 9"] {
+      _ = session.lines(change)
+      for way in ["ASC", "DESC"] {
+        // The plan expects a hundred rows.
+        let rest = "\(way), id \(way) LIMIT (SELECT 3000)"
+        let query = "SELECT id, md5(note) FROM t WHERE note NOT LIKE '%77' ORDER BY place"
+        #expect(session.lines("EXPLAIN \(query) \(rest)").contains { $0.contains("using by_place") })
+        let rows = session.lines("\(query) \(rest)")
+        #expect(rows.count > 2000 && rows == session.lines("\(query) + 0 \(rest)"), "\(change), \(way)")
+      }
+    }
+  }
+}
