@@ -5,6 +5,7 @@ internal import Synchronization
 //
 // A queue is taken from at its head, and what is deleted there stays in the way of every scan until a compaction drops it: the
 // nth job would cost n steps. So a scan that has passed many deletions says how far they reach, and later ones seek there.
+// The same holds of scans that run backwards, as over a stack: "behind" and "before" are meant in a gap's direction.
 //
 // 1. A gap is learnt in two goes. The first scan only has the puts behind its beginning watched. A later one, whose snapshot has
 //    all that was applied before the watch began, knows every put: by what it has seen, or by the watch.
@@ -13,14 +14,21 @@ internal import Synchronization
 
 final class Gaps: Sendable {
   private struct Gap {
-    let lower: [UInt8]
+    /// The range's lower bound, or backwards its upper one, which is no part of it.
+    let start: [UInt8]
+    let direction: Direction
     /// From that snapshot on nothing shows before `end`; the newest last. Snapshots a little older than the last scan's are usual.
     var steps: [(from: Version, end: [UInt8])] = []
     var watchedSince: Version
-    /// The least key from `lower` on that was put since then.
-    var lowestPut: [UInt8]?
+    /// The first key from `start` on that was put since then.
+    var firstPut: [UInt8]?
     /// Puts since a scan last asked.
     var idlePuts = 0
+
+    func isBefore(_ a: UnsafeRawBufferPointer, _ b: [UInt8]) -> Bool {
+      let order = unsafe Gaps.order(a, b)
+      return direction == .forward ? order < 0 : order > 0
+    }
   }
   private let gaps = Mutex<[Gap]>([])
   private let isWatching = Atomic(false)
@@ -40,33 +48,35 @@ final class Gaps: Sendable {
 
   // MARK: Scans
 
-  /// The key before which nothing shows from `lower` on; nil if that is not known.
-  func end(from lower: UnsafeRawBufferPointer, at snapshot: Version) -> [UInt8]? {
+  /// The key before which nothing shows from `start` on; nil if that is not known.
+  func end(from start: UnsafeRawBufferPointer, _ direction: Direction, at snapshot: Version) -> [UInt8]? {
     guard isWatching.load(ordering: .relaxed) else { return nil }
     return gaps.withLock { gaps in
-      guard let place = gaps.firstIndex(where: { unsafe Self.order(lower, $0.lower) == 0 }) else { return nil }
+      guard let place = gaps.firstIndex(where: { unsafe $0.direction == direction && Self.order(start, $0.start) == 0 })
+      else { return nil }
       gaps[place].idlePuts = 0
       return gaps[place].steps.last { $0.from <= snapshot }?.end
     }
   }
 
-  /// Nothing shows in `snapshot` from `lower` on and before `end`.
-  func learn(from lower: [UInt8], to end: [UInt8], at snapshot: Version) {
+  /// Nothing shows in `snapshot` from `start` on and before `end`.
+  func learn(from start: [UInt8], to end: [UInt8], _ direction: Direction, at snapshot: Version) {
     gaps.withLock { gaps in
       // The writer does these two the other way round: it sees the watch, or the watch begins behind its group.
       isWatching.store(true, ordering: .sequentiallyConsistent)
       let now = Version(applied.load(ordering: .sequentiallyConsistent))
-      guard let place = gaps.firstIndex(where: { $0.lower == lower }) else {
+      guard let place = gaps.firstIndex(where: { $0.direction == direction && $0.start == start }) else {
         if gaps.count == Self.mostGaps, let idlest = gaps.indices.max(by: { gaps[$0].idlePuts < gaps[$1].idlePuts }) {
           gaps.remove(at: idlest)
         }
-        return gaps.append(Gap(lower: lower, watchedSince: now))
+        return gaps.append(Gap(start: start, direction: direction, watchedSince: now))
       }
       var gap = gaps[place]
       guard gap.watchedSince <= snapshot, snapshot <= now else { return }
-      let safe = gap.lowestPut.flatMap { $0.lexicographicallyPrecedes(end) ? $0 : nil } ?? end
+      let safe =
+        gap.firstPut.flatMap { put in unsafe put.withUnsafeBytes { unsafe gap.isBefore($0, end) } ? put : nil } ?? end
       gap.steps = gap.steps.suffix(Self.mostSteps - 1) + [(snapshot, safe)]
-      (gap.watchedSince, gap.lowestPut) = (now, nil)
+      (gap.watchedSince, gap.firstPut) = (now, nil)
       gaps[place] = gap
     }
   }
@@ -104,14 +114,12 @@ final class Gaps: Sendable {
   }
 
   private static func shorten(_ gap: inout Gap, to key: UnsafeRawBufferPointer) {
-    // No step ends behind the lowest put.
-    if let lowest = gap.lowestPut, unsafe order(key, lowest) >= 0 { return }
-    guard unsafe order(key, gap.lower) >= 0 else { return }
-    let lowest = unsafe Array(key)
-    gap.lowestPut = lowest
-    for step in gap.steps.indices where lowest.lexicographicallyPrecedes(gap.steps[step].end) {
-      gap.steps[step].end = lowest
-    }
+    // No step ends behind the first put.
+    if let first = gap.firstPut, unsafe !gap.isBefore(key, first) { return }
+    guard unsafe (order(key, gap.start) >= 0) == (gap.direction == .forward) else { return }
+    let first = unsafe Array(key)
+    gap.firstPut = first
+    for step in gap.steps.indices where unsafe gap.isBefore(key, gap.steps[step].end) { gap.steps[step].end = first }
   }
 
   private static func order(_ a: UnsafeRawBufferPointer, _ b: [UInt8]) -> Int {

@@ -222,7 +222,7 @@ package final class VisibleCursor<Base: InternalCursor> {
       try base.leaveKey()
       try passOlderVersions()
       passed += 1
-      guard passed == gaps.patience, let known = unsafe gaps.end(from: lower.bytes, at: snapshot),
+      guard passed == gaps.patience, let known = unsafe gaps.end(from: lower.bytes, .forward, at: snapshot),
         unsafe known.withUnsafeBytes({ unsafe compareKeys($0, lastKey.bytes) > 0 })
       else { continue }
       unsafe known.withUnsafeBytes { unsafe lastKey.assign($0) }
@@ -231,7 +231,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     }
     unsafe deletionsPassed = passed
     guard passed >= 4 * gaps.patience, end != nil || base.isValid else { return }
-    gaps.learn(from: lower.array, to: unsafe end?.array ?? Array(base.key), at: snapshot)
+    gaps.learn(from: lower.array, to: unsafe end?.array ?? Array(base.key), .forward, at: snapshot)
   }
 
   /// Passes the entries of the key that is decided.
@@ -338,22 +338,28 @@ package final class VisibleCursor<Base: InternalCursor> {
   // MARK: Backward
 
   private func nextBackward() throws(StorageError) -> Bool {
+    // The hidden keys at the range's beginning; nil behind it.
+    var passed: Int?
     switch unsafe state {
     case .positioned, .onEntry: break
     case .ended: return false
     case .new:
       unsafe state = .ended
       if let upper { unsafe try base.seekBefore(upper.bytes) } else { try base.seekToLast() }
+      passed = 0
     }
     unsafe state = .ended
     while base.isValid {
       unsafe lastKey.assign(base.key)
-      if unsafe compareKeys(lastKey.bytes, lower.bytes) < 0 { return false }
+      if unsafe compareKeys(lastKey.bytes, lower.bytes) < 0 { break }
       let decision = try decideBackward()
       guard decision == .put else {
         try passHidden()
+        passed? += 1
+        if let passed { try leapBack(after: passed) }
         continue
       }
+      if let count = passed.take(), count > 0 { unsafe tellGap(of: count, downTo: lastKey) }
       if hasDeletions {
         let deleted = unsafe deletions.newestVersion(covering: lastKey.bytes)
         if unsafe deleted > lastVersion {
@@ -368,7 +374,24 @@ package final class VisibleCursor<Base: InternalCursor> {
       unsafe state = .positioned
       return true
     }
+    if let passed, passed > 0 { tellGap(of: passed, downTo: lower) }
     return false
+  }
+
+  private func leapBack(after passed: Int) throws(StorageError) {
+    guard let upper, let gaps = unsafe gaps?.takeUnretainedValue(), passed == gaps.patience,
+      let known = unsafe gaps.end(from: upper.bytes, .reverse, at: snapshot),
+      unsafe known.withUnsafeBytes({ unsafe compareKeys($0, lastKey.bytes) < 0 })
+    else { return }
+    unsafe known.withUnsafeBytes { unsafe lastKey.assign($0) }
+    let after = OwnedBytes(known + [0])
+    unsafe try base.seekBefore(after.bytes)
+  }
+
+  private func tellGap(of passed: Int, downTo end: OwnedBytes) {
+    unsafe deletionsPassed = passed
+    guard let upper, let gaps = unsafe gaps?.takeUnretainedValue(), passed >= 4 * gaps.patience else { return }
+    gaps.learn(from: upper.array, to: end.array, .reverse, at: snapshot)
   }
 
   /// Walks over the entries of `lastKey`, from the oldest, and keeps what decides; leaves the base before them all.

@@ -6,7 +6,13 @@ import Testing
 /// Scans that begin with deleted keys: they pass few of them, and miss nothing that is put among them.
 @Suite struct GapTests {
   private static let queue = KeyRange(lower: [1], upper: [2])
-  private static func key(_ number: Int) -> [UInt8] { [1, UInt8(number >> 8), UInt8(number & 255)] }
+  private static let directions = [Direction.forward, .reverse]
+
+  /// A scan in that direction meets the numbers in their order.
+  private static func key(_ number: Int, _ direction: Direction) -> [UInt8] {
+    let place = direction == .forward ? number : 0xffff - number
+    return [1, UInt8(place >> 8), UInt8(place & 255)]
+  }
 
   private final class Writer {
     let driver: EngineDriver
@@ -23,21 +29,22 @@ import Testing
     }
   }
 
-  @Test func aQueueCostsNoMoreWithEveryJob() throws {
+  @Test(arguments: directions)
+  func aQueueCostsNoMoreWithEveryJob(_ direction: Direction) throws {
     let writer = try Writer(seed: 1)
     let engine = writer.driver.engine
     var most = 0
     for job in 0..<1000 {
-      try writer.commit([.put(Self.key(job + 1), [1]), .delete(Self.key(job))])
-      let cursor = try engine.makeCursor(Self.queue, at: engine.visibleVersion, direction: .forward)
-      #expect(try cursor.next() && cursor.entry.key == Self.key(job + 1))
+      try writer.commit([.put(Self.key(job + 1, direction), [1]), .delete(Self.key(job, direction))])
+      let cursor = try engine.makeCursor(Self.queue, at: engine.visibleVersion, direction: direction)
+      #expect(try cursor.next() && cursor.entry.key == Self.key(job + 1, direction))
       most = max(most, cursor.deletionsPassed)
     }
     #expect(most < 10)
   }
 
-  @Test(arguments: 1...6 as ClosedRange<UInt64>)
-  func everySnapshotShowsWhatItHas(_ seed: UInt64) throws {
+  @Test(arguments: 1...6 as ClosedRange<UInt64>, directions)
+  func everySnapshotShowsWhatItHas(_ seed: UInt64, _ direction: Direction) throws {
     let writer = try Writer(seed: seed)
     let engine = writer.driver.engine
     var random = SeededRandomness(seed: seed)
@@ -46,29 +53,30 @@ import Testing
     for job in 0..<600 {
       // Now and then a job comes back, far before the head.
       let added = random.oneIn(25) ? random.below(job + 1) : job
-      var writes: [VersionedModel.Write] = [.put(Self.key(added), [1])]
+      var writes: [VersionedModel.Write] = [.put(Self.key(added, direction), [1])]
       live.insert(added)
       while live.count > random.below(8), let head = live.min() {
         live.remove(head)
-        writes.append(.delete(Self.key(head)))
+        writes.append(.delete(Self.key(head, direction)))
       }
       try writer.commit(writes)
       past.append((engine.retainVisible(), live))
       if past.count > 12 { engine.release(past.removeFirst().hold) }
       if random.oneIn(200) { try engine.flush() }
       for (hold, live) in [past[past.count - 1], past[random.below(past.count)]] where !random.oneIn(4) {
-        let found = try engine.entries(Self.queue, at: hold.version).map(\.key)
-        #expect(found == live.sorted().map(Self.key), "seed \(seed), job \(job), at \(hold.version)")
+        let found = try engine.entries(Self.queue, at: hold.version, direction).map(\.key)
+        #expect(found == live.sorted().map { Self.key($0, direction) }, "seed \(seed), job \(job), at \(hold.version)")
       }
     }
   }
 
   /// Every version has exactly one key, which a reader must find whatever the writer does meanwhile.
-  @Test func readersBesideTheWriter() async throws {
+  @Test(arguments: directions)
+  func readersBesideTheWriter(_ direction: Direction) async throws {
     let writer = try Writer(seed: 1)
     let engine = writer.driver.engine
     @Sendable func place(_ version: UInt64) -> Int { Int(version % 7 == 0 ? version / 3 : version) }
-    try writer.commit([.put(Self.key(place(1)), [1])])
+    try writer.commit([.put(Self.key(place(1), direction), [1])])
     let last: UInt64 = 6000
     try await withThrowingTaskGroup(of: Void.self) { group in
       for _ in 0..<2 {
@@ -76,13 +84,15 @@ import Testing
           for _ in 0..<3000 {
             let hold = engine.retainVisible()
             defer { engine.release(hold) }
-            let found = try engine.entries(Self.queue, at: hold.version).map(\.key)
-            #expect(found == [Self.key(place(hold.version.rawValue))], "at \(hold.version)")
+            let found = try engine.entries(Self.queue, at: hold.version, direction).map(\.key)
+            #expect(found == [Self.key(place(hold.version.rawValue), direction)], "at \(hold.version)")
           }
         }
       }
       for version in 2...last {
-        try writer.commit([.delete(Self.key(place(version - 1))), .put(Self.key(place(version)), [1])])
+        try writer.commit([
+          .delete(Self.key(place(version - 1), direction)), .put(Self.key(place(version), direction), [1]),
+        ])
       }
       try await group.waitForAll()
     }
