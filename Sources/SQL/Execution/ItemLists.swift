@@ -8,7 +8,7 @@ internal import Values
 // The entries of an item are the keys of its rows, in order: a list. Lists are joined and cut with each other before any row is
 // fetched. Of several that must all have a row the shortest is read first; one that is much longer than what is left by then is
 // not read, for the condition is tested on the rows anyway. How long a list is, is found by a look at its beginning, which does
-// not count as read: what the answer depends on are the lists that were read whole, and so those are remembered, and no more.
+// not count as read: what the answer depends on are the lists that were read whole, and so those are remembered.
 
 /// Reads the lists of one index. The rows' keys last until it is reset.
 final class ItemLists {
@@ -44,12 +44,9 @@ final class ItemLists {
     case .anything: return nil
     case .nothing: return []
     case .item(let item): return try list(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
-    case .range(let first, let last): return ordered(try list(KeyRange(lower: first, upper: last)))
+    case .range(let first, let last): return try list(KeyRange(lower: first, upper: last)).map { ordered($0) }
     case .ranges, .shapes: return try rows(need, most: .max).map { ordered($0) }
-    case .some(let count, let items):
-      var all: [Bytes] = []
-      for item in items { all += try rows(.item(item), among: nil) ?? [] }
-      return ordered(all, least: count)
+    case .some(let count, let items): return try rows(having: count, of: items)
     case .any(let parts):
       var all: [Bytes] = []
       for part in parts {
@@ -78,6 +75,25 @@ final class ItemLists {
     }
   }
 
+  /// The rows that may have `count` of the items. A few lists that are longer than all others together are not read to their
+  /// ends: any row may be in those.
+  private func rows(having count: Int, of items: [[UInt8]]) throws(SQLError) -> [Bytes] {
+    var (all, left, most) = ([Bytes](), items, RowBatch.mostRows)
+    // A single item in common would leave too many rows to fetch.
+    let spare = min(count / 2, count - 2)
+    while true {
+      var long: [[UInt8]] = []
+      for item in left {
+        let rows = try list(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]), most: most)
+        if let rows { all += rows } else { long.append(item) }
+      }
+      left = long
+      if left.isEmpty || left.count <= spare && most >= all.count { return ordered(all, least: count - left.count) }
+      // Many long ones are not begun again and again.
+      most = left.count > spare && most > RowBatch.mostRows ? .max : 4 * most
+    }
+  }
+
   /// Those that are there `least` times or more, in order.
   private func ordered(_ rows: [Bytes], least: Int = 1) -> [Bytes] {
     let rows = rows.sorted { $0.compare($1) < 0 }
@@ -101,12 +117,12 @@ final class ItemLists {
     return result
   }
 
-  /// The rows' keys of all entries in a range.
-  private func list(_ range: KeyRange) throws(SQLError) -> [Bytes] {
+  /// The rows' keys of all entries in a range; nil if they are more than `most`.
+  private func list(_ range: KeyRange, most: Int = .max) throws(SQLError) -> [Bytes]? {
     let cursor = try sqlErrors { () throws(TransactionError) in try transaction.cursor(range) }
     defer { cursor.close() }
     var rows: [Bytes] = []
-    while try take(cursor, into: &rows) {}
+    while try take(cursor, into: &rows) { if rows.count > most { return nil } }
     return rows
   }
 

@@ -1,10 +1,12 @@
 /// The number of a schema, relation, constraint or role: pg_class.oid and its kin. Never used twice.
-package struct ObjectID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
-  package let rawValue: UInt32
-  package init(rawValue: UInt32) { self.rawValue = rawValue }
-  package init(_ rawValue: UInt32) { self.rawValue = rawValue }
-  package static func < (a: ObjectID, b: ObjectID) -> Bool { a.rawValue < b.rawValue }
-  package var description: String { "\(rawValue)" }
+@usableFromInline package struct ObjectID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+  @usableFromInline package let rawValue: UInt32
+  @inlinable package init(rawValue: UInt32) { self.rawValue = rawValue }
+  @inlinable package init(_ rawValue: UInt32) { self.rawValue = rawValue }
+  // Written out, as those of TypeID.
+  @inlinable package static func == (a: ObjectID, b: ObjectID) -> Bool { a.rawValue == b.rawValue }
+  @inlinable package static func < (a: ObjectID, b: ObjectID) -> Bool { a.rawValue < b.rawValue }
+  @usableFromInline package var description: String { "\(rawValue)" }
 
   /// The first id of a user's object, as in PostgreSQL.
   package static let firstUser = ObjectID(16384)

@@ -67,6 +67,19 @@ import Testing
     #expect(twins.helped >= 15)
   }
 
+  /// The lists of the trigrams that all texts begin with are not read to their ends.
+  @Test(arguments: [1, 2] as [UInt64])
+  func textsThatBeginAlikeAreFound(_ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    func word() -> String { "'a" + String((0..<4).map { _ in Array("bcdefghijklm")[random.below(12)] }) + "'" }
+    var twins = try Twins("text", index: "USING gin (v gin_trgm_ops)", (0..<1500).map { _ in word() }, seed: seed)
+    _ = twins.session.lines("SET pg_trgm.word_similarity_threshold = 0.6; SET pg_trgm.similarity_threshold = 0.45")
+    for round in 0..<16 {
+      twins.compare("SELECT id FROM $ WHERE v \(round % 2 == 0 ? "%" : "%>") \(word()) ORDER BY id", seed: seed)
+    }
+    #expect(twins.helped >= 4)
+  }
+
   @Test(arguments: ["point", "box", "circle", "polygon"], [1, 2] as [UInt64])
   func theNearestShapesComeFirst(_ type: String, _ seed: UInt64) throws {
     var random = SeededRandomness(seed: seed)
