@@ -8,6 +8,8 @@ internal import Synchronization
 final class CompactionControl: @unchecked Sendable {
   private let running = Mutex(())
   private let state = Mutex(CompactionStatistics())
+  /// What is to be cleared when nothing else is due.
+  let litter = Mutex<LitterPlaces?>(nil)
   private let stopping = Atomic<Bool>(false)
   /// Changes whenever there may be something to do.
   private let signal = FutexWord()
@@ -39,6 +41,11 @@ final class CompactionControl: @unchecked Sendable {
       $0.writtenSizeBytes += change.writtenSizeBytes
       $0.droppedEntries += change.droppedEntries
     }
+  }
+
+  func clear(_ places: LitterPlaces) {
+    litter.withLock { $0 = places }
+    wake()
   }
 
   /// Says that there may be something to do.

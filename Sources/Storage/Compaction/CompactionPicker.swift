@@ -17,6 +17,7 @@ package import Encoding
 //               where it overlaps nothing
 //   4. garbage  tables whose garbage can go: at the bottom rewritten in place, above it (when deletions prevail) merged
 //               downwards
+//   5. litter   tables at keys where scans step over much (Litter.swift): level by level down to the bottom
 //
 // The cost: with ratio 10, an entry is rewritten about ten times for each level that it passes through, five on average;
 // that is what `debtSizeBytes` estimates.
@@ -127,7 +128,7 @@ package struct CompactionPicker: Sendable {
   }
 
   /// The next compaction, or nil where nothing is worth it.
-  package func pick() -> CompactionPlan? {
+  package func pick(clearing litter: LitterPlaces? = nil) -> CompactionPlan? {
     if let plan = pickDrop() { return plan }
     let (base, aims) = aims
     var best: (level: Int, score: Double)?
@@ -142,7 +143,7 @@ package struct CompactionPicker: Sendable {
     switch best?.level {
     case 0: return pickLevel0(into: base)
     case let level?: return pickTable(from: level)
-    case nil: return pickGarbage()
+    case nil: return pickGarbage() ?? litter.flatMap { pickLitter($0, base: base) }
     }
   }
 
@@ -246,9 +247,23 @@ package struct CompactionPicker: Sendable {
   private func pickGarbage() -> CompactionPlan? {
     for level in stride(from: lastLevel, through: 1, by: -1) {
       for table in levels[level] where hasRipeGarbage(table) {
-        let isBottom = (level + 1..<levels.count).allSatisfy { overlap(table, $0) == 0 }
-        if isBottom { return CompactionPlan(kind: .merge, inputs: [level: [table]], outputLevel: level) }
+        if isBottom(table, level) { return CompactionPlan(kind: .merge, inputs: [level: [table]], outputLevel: level) }
         if table.deleteCount * 2 >= table.entryCount { return merge([level: [table]], into: level + 1) }
+      }
+    }
+    return nil
+  }
+
+  private func isBottom(_ table: TableMetadata, _ level: Int) -> Bool {
+    (level + 1..<levels.count).allSatisfy { overlap(table, $0) == 0 }
+  }
+
+  private func pickLitter(_ places: LitterPlaces, base: Int) -> CompactionPlan? {
+    if levels[0].contains(where: places.concern) { return pickLevel0(into: base) }
+    for level in 1...lastLevel {
+      for table in levels[level] where places.concern(table) {
+        guard isBottom(table, level) else { return push(table, from: level) }
+        if garbageShare(table) > 0 { return CompactionPlan(kind: .merge, inputs: [level: [table]], outputLevel: level) }
       }
     }
     return nil

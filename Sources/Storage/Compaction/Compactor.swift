@@ -21,10 +21,15 @@ extension TableStore {
   /// After an error nothing has changed: outputs are removed, inputs kept.
   package func compactOnce() throws(StorageError) -> Bool {
     try compaction.run { () throws(StorageError) in
+      // In this order: the places come behind the flush that they need.
+      let litter = compaction.litter.withLock { $0 }
       let set = current
-      guard picker(set, options.horizon(false)).pick() != nil else { return false }
+      guard picker(set, options.horizon(false)).pick(clearing: litter) != nil else {
+        compaction.litter.withLock { if $0 == litter { $0 = nil } }
+        return false
+      }
       let horizon = options.horizon(true)
-      guard let plan = picker(set, horizon).pick() else { return false }
+      guard let plan = picker(set, horizon).pick(clearing: litter) else { return false }
       try carryOut(plan, set, horizon)
       return true
     }

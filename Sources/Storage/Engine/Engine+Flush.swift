@@ -98,6 +98,7 @@ extension Engine {
   private func flushInBackground() -> UInt64 {
     do throws(StorageError) {
       while try flushOldest() {}
+      _ = try clearLitter()
       return 0
     } catch {
       writer.withLock { writer in

@@ -54,7 +54,7 @@ extension ReadState {
     }
     deletions += tables.rangeDeletions(in: range).filter { $0.concerns(range, at: snapshot) }
     let cursor = VisibleCursor(MergingCursor(sources), deletions, range, at: snapshot, direction)
-    if takesStaged { unsafe cursor.gaps = unsafe .passUnretained(gaps) }
+    if takesStaged { cursor.tell(gaps, litter) }
     return cursor
   }
 }

@@ -25,6 +25,7 @@ package final class Engine: Sendable {
   let snapshots: SnapshotRegistry
   let writer: Mutex<Writer>
   let gaps: Gaps
+  let litter: Litter
   /// Held by the flush that runs.
   let flushing = Mutex<Void>(())
   let flusher = RepeatingThread()
@@ -91,7 +92,8 @@ package final class Engine: Sendable {
     arenas = ArenaReserve()
     let active = Memtable(sizeBytes: options.memtableSizeBytes, reserve: arenas)
     gaps = Gaps(applied: start.version, patience: options.gapDeletions)
-    states = ReadStates(ReadState(memtables: [active], tables: store.current, gaps: gaps))
+    litter = Litter(options) { [flusher] in flusher.wake() }
+    states = ReadStates(ReadState(memtables: [active], tables: store.current, gaps: gaps, litter: litter))
     writer = Mutex(Writer(active: active, position: start, flushed: start))
   }
 
@@ -253,7 +255,7 @@ package final class Engine: Sendable {
     let tables = store.current
     let hasStaged = writer.waiting.contains { !$0.staged.isEmpty }
     let staged = hasStaged ? [[]] + writer.waiting.reversed().map(\.staged) : []
-    states.install(ReadState(memtables: memtables, tables: tables, gaps: gaps, staged: staged))
+    states.install(ReadState(memtables: memtables, tables: tables, gaps: gaps, litter: litter, staged: staged))
     let late = max(0, writer.waiting.count - options.waitingMemtables + 1)
     let deep = max(0, tables.sublevels.count - 3 * options.compaction.level0Sublevels)
     pressure.nanoseconds.store(UInt64(late * late) * 500_000 + UInt64(deep) * 250_000, ordering: .relaxed)
@@ -326,6 +328,7 @@ package final class Engine: Sendable {
   /// do.
   package func work() throws(StorageError) -> Bool {
     if try flushOldest() { return true }
+    if try clearLitter() { return true }
     return try store.compactOnce()
   }
 

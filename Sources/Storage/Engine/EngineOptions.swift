@@ -38,6 +38,9 @@ package struct EngineOptions: Sendable {
   package var isFrozen = false
   /// After so many deleted keys at the beginning of its range, a scan asks how far they reach (Gaps.swift).
   package var gapDeletions = 16
+  /// A scan tells of so many hidden entries at a time, and nothing is cleared before so many have (Litter.swift).
+  package var litterSteps = 512
+  package var leastLitterCount = 1024
   /// Flush and compact on threads of the engine; otherwise only when asked (deterministic tests).
   package var background = true
 

@@ -31,9 +31,10 @@ final class ReadState: @unchecked Sendable {
   let staged: [[StagedInterval]]
   /// The engine's.
   let gaps: Gaps
+  let litter: Litter
 
-  init(memtables: [Memtable], tables: TableSet, gaps: Gaps, staged: [[StagedInterval]] = []) {
-    self.gaps = gaps
+  init(memtables: [Memtable], tables: TableSet, gaps: Gaps, litter: Litter, staged: [[StagedInterval]] = []) {
+    (self.gaps, self.litter) = (gaps, litter)
     self.staged = staged
     self.memtables = memtables
     self.tables = tables

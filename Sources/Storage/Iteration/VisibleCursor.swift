@@ -31,8 +31,12 @@ package final class VisibleCursor<Base: InternalCursor> {
   private let upper: OwnedBytes?
   @exclusivity(unchecked) private var deletions: RangeDeletionProbe
   private let hasDeletions: Bool
-  // Unsafe: the state that has the sources has it, too. A counted reference would be one line that all readers write.
-  @exclusivity(unchecked) var gaps: Unmanaged<Gaps>?
+  // Unsafe: the state that has the sources has them, too. A counted reference would be one line that all readers write.
+  @exclusivity(unchecked) private var gaps: Unmanaged<Gaps>?
+  @exclusivity(unchecked) private var litter: Unmanaged<Litter>?
+  /// How many more hidden entries are stepped over until that is told, and how many keys were shown meanwhile.
+  @exclusivity(unchecked) private var untilLitter = Int.max
+  @exclusivity(unchecked) private var shown = 0
   /// How many deleted keys were stepped over at the range's beginning.
   @exclusivity(unchecked) private(set) var deletionsPassed = 0
 
@@ -66,6 +70,12 @@ package final class VisibleCursor<Base: InternalCursor> {
     unsafe self.deletions = RangeDeletionProbe(deletions, snapshot)
     hasDeletions = !deletions.isEmpty
     if range.isEmpty { unsafe state = .ended }
+  }
+
+  /// Who learns of what it steps over.
+  func tell(_ gaps: Gaps, _ litter: Litter) {
+    unsafe (self.gaps, self.litter) = unsafe (.passUnretained(gaps), .passUnretained(litter))
+    unsafe untilLitter = litter.steps
   }
 
   /// Begins anew with another range; false where range deletions are in the way, which were looked up for the first one.
@@ -169,6 +179,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         }
       }
       try passHidden()
+      passLitter()
       try base.leaveKey()
       try passOlderVersions()
     }
@@ -182,10 +193,26 @@ package final class VisibleCursor<Base: InternalCursor> {
     if unsafe meter.isRaised(after: 32) { throw .interrupted }
   }
 
+  /// An entry of `lastKey` was stepped over that no later snapshot shows either.
+  @inline(__always)
+  private func passLitter() {
+    unsafe untilLitter &-= 1
+    if unsafe untilLitter == 0 { tellLitter() }
+  }
+
+  /// One older version for each row is usual in a table that is written, and would soon be there again.
+  @inline(never)
+  private func tellLitter() {
+    guard let litter = unsafe litter?.takeUnretainedValue() else { return }
+    if unsafe 2 * shown <= litter.steps { unsafe litter.note(at: lastKey.array, in: snapshot) }
+    unsafe (untilLitter, shown) = (litter.steps, 0)
+  }
+
   @exclusivity(unchecked) private var hiddenByRange = 0
 
   @inline(__always)
   private func show() -> Bool {
+    unsafe shown &+= 1
     unsafe state = .onEntry
     return true
   }
@@ -219,6 +246,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         unsafe try base.seek(lastKey.bytes, snapshot)
         continue
       }
+      passLitter()
       try base.leaveKey()
       try passOlderVersions()
       passed += 1
@@ -240,6 +268,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     var steps = 0
     while base.isValid, unsafe lastKey.isEqual(base.key) {
       steps += 1
+      passLitter()
       if steps > patience {
         unsafe try base.seek(lastKey.bytes, .zero)
         if base.isValid, unsafe lastKey.isEqual(base.key) { try base.next() }
@@ -294,8 +323,10 @@ package final class VisibleCursor<Base: InternalCursor> {
     while base.isValid {
       if let upper, unsafe compareKeys(base.key, upper.bytes) >= 0 { return }
       try passHidden()
+      let before = unsafe batch.count
       if unsafe try base.collect(into: batch, before: upper?.bytes, at: snapshot) {
         unsafe lastKey.assign(base.sourceKey)
+        if unsafe batch.count == before { passLitter() } else { unsafe shown &+= batch.count &- before }
         unsafe isSought = false
         unsafe newer = 0
         settled = unsafe batch.count
@@ -355,6 +386,7 @@ package final class VisibleCursor<Base: InternalCursor> {
       let decision = try decideBackward()
       guard decision == .put else {
         try passHidden()
+        if decision != nil { passLitter() }
         passed? += 1
         if let passed { try leapBack(after: passed) }
         continue
@@ -371,6 +403,7 @@ package final class VisibleCursor<Base: InternalCursor> {
           continue
         }
       }
+      unsafe shown &+= 1
       unsafe state = .positioned
       return true
     }
@@ -413,6 +446,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         unsafe try base.seekBefore(lastKey.bytes)
         return decision
       } else {
+        if decision != nil { passLitter() }
         decision = keep()
       }
       steps += 1

@@ -27,6 +27,7 @@ final class EngineDriver {
     options.memtableSizeBytes = memtableSizeBytes
     options.background = false
     options.gapDeletions = 1
+    (options.litterSteps, options.leastLitterCount) = (8, 2)
     options.blockCacheSizeBytes = 64 << 10
     options.tables.blockSizeBytes = 256
     options.tables.indexBlockSizeBytes = 256

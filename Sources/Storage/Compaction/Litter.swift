@@ -1,0 +1,100 @@
+package import Encoding
+internal import Synchronization
+
+// Deleted keys and older versions that scans have to step over.
+//
+// Flushes and merges go by what is written. After a large DELETE nothing more may be, and every scan would pay for the rows
+// that are gone. So scans tell where they pass much more than they show. When that has cost about as much as clearing it away
+// would, the memtable is flushed and the tables at those keys are merged down to the last level.
+//
+// 1. A cursor tells of every so many steps, with the key that it stands at: short scans tell nothing.
+// 2. Nothing is cleared while a snapshot is held that is older than the first scan's: it might keep everything.
+
+/// Keys at which tables are to be merged until none lies above another.
+package struct LitterPlaces: Hashable, Sendable {
+  package var keys: [[UInt8]] = []
+  /// The newest snapshot of those who told: tables with nothing so old are left alone, so that the work ends.
+  package var version = Version.zero
+
+  package init() {}
+
+  func concern(_ table: TableMetadata) -> Bool {
+    table.minimumVersion <= version && keys.contains { table.overlaps($0, $0, highIsExclusive: false) }
+  }
+}
+
+/// What scans have told since the last clearing.
+final class Litter: Sendable {
+  private struct Tally {
+    var count = 0
+    var places = LitterPlaces()
+    var oldest = Version.latest
+  }
+  private let tally = Mutex(Tally())
+  /// A cursor tells of so many steps at a time.
+  let steps: Int
+  private let leastCount: Int
+  private let wake: @Sendable () -> Void
+
+  private static let mostKeys = 16
+  /// How many steps of a scan take as long as writing an entry anew.
+  private static let stepsForEntry: UInt64 = 4
+
+  /// - Parameter wake: has somebody call `take`.
+  init(_ options: EngineOptions, wake: @escaping @Sendable () -> Void) {
+    (steps, leastCount) = (options.litterSteps, options.leastLitterCount)
+    self.wake = wake
+  }
+
+  func note(at key: [UInt8], in snapshot: Version) {
+    let count = tally.withLock { tally in
+      tally.count += 1
+      tally.oldest = min(tally.oldest, snapshot)
+      tally.places.version = max(tally.places.version, snapshot)
+      if tally.places.keys.count < Self.mostKeys {
+        tally.places.keys.append(key)
+      } else if tally.count % 61 == 0 {
+        // From all over a long scan, not from its end alone.
+        tally.places.keys[tally.count % Self.mostKeys] = key
+      }
+      return tally.count
+    }
+    if count % leastCount == 0 { wake() }
+  }
+
+  /// The places, which are forgotten, if it is time to clear them.
+  ///
+  /// - Parameter entries: how many would be written for that.
+  func take(horizon: Version, entries: (LitterPlaces) -> UInt64) -> LitterPlaces? {
+    let seen = tally.withLock { $0 }
+    guard seen.count >= leastCount, seen.oldest <= horizon,
+      UInt64(seen.count * steps) >= Self.stepsForEntry * entries(seen.places)
+    else { return nil }
+    tally.withLock { $0 = Tally() }
+    return seen.places
+  }
+}
+
+extension Engine {
+  /// Flushes, and has tables merged, where scans have stepped over enough; false if they have not.
+  func clearLitter() throws(StorageError) -> Bool {
+    guard !options.isFrozen, let places = litter.take(horizon: snapshots.collectable, entries: entries) else {
+      return false
+    }
+    if writer.withLock({ !$0.active.isEmpty && $0.active.oldestVersion <= places.version }) { try flush() }
+    store.compaction.clear(places)
+    return true
+  }
+
+  /// What clearing writes, about. Long entries count as several.
+  private func entries(at places: LitterPlaces) -> UInt64 {
+    let levels = store.current.levels.map { $0.map(\.metadata) }
+    var tables = levels[0] + levels[1...].joined().filter(places.concern)
+    // Level 0 is merged with all that it overlaps.
+    if let base = levels[1...].first(where: { !$0.isEmpty }) {
+      tables += base.filter { table in !places.concern(table) && levels[0].contains { $0.overlaps(table) } }
+    }
+    let waiting = writer.withLock { max($0.active.count, $0.active.usedBytes / 128) }
+    return tables.reduce(UInt64(waiting)) { $0 + max($1.entryCount, $1.sizeBytes / 64) }
+  }
+}

@@ -1,0 +1,65 @@
+import Encoding
+import Platform
+import Storage
+import Testing
+
+/// What scans step over again and again is cleared away, though nothing more is written.
+@Suite struct LitterTests {
+  private static func key(_ number: Int) -> [UInt8] { [1, UInt8(number >> 8), UInt8(number & 255)] }
+
+  /// A thousand keys in the last level; of all but every `kept`th the memtable has a deletion.
+  private func engine(keeping kept: Int, before: (Engine) -> Void = { _ in }) throws -> Engine {
+    var options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
+    options.litterSteps = 64
+    let engine = try EngineDriver(seed: 1, spread: 1, options: options).engine
+    try engine.apply(1, 1, [(0..<1000).map { .put(Self.key($0), [1]) }])
+    engine.publish(Version(1))
+    try engine.compact()
+    before(engine)
+    try engine.apply(2, 2, [(0..<1000).filter { $0 % kept != 0 }.map { .delete(Self.key($0)) }])
+    engine.publish(Version(2))
+    return engine
+  }
+
+  /// Scans, with time for the engine's work behind each; returns how many entries merges have dropped.
+  private func scan(_ engine: Engine, times: Int, _ direction: Direction = .forward, rows: Int) throws -> UInt64 {
+    for _ in 0..<times {
+      #expect(try engine.entries(.all, at: engine.visibleVersion, direction).count == rows)
+      while try engine.work() {}
+    }
+    return engine.statistics.compaction.droppedEntries
+  }
+
+  @Test(arguments: [Direction.forward, .reverse])
+  func itGoesWhenItHasCostEnough(_ direction: Direction) throws {
+    let engine = try engine(keeping: 10)
+    #expect(try scan(engine, times: 2, direction, rows: 100) == 0)
+    #expect(try scan(engine, times: 20, direction, rows: 100) == 1800)
+  }
+
+  @Test func batchesTellOfItToo() throws {
+    let engine = try engine(keeping: 10)
+    let batch = RowBatch()
+    for _ in 0..<20 {
+      let cursor = try engine.makeCursor(.all, at: engine.visibleVersion)
+      repeat { try cursor.next(into: batch, atMost: 256, withKeys: false) } while batch.count > 0
+    }
+    #expect(try scan(engine, times: 1, rows: 100) == 1800)
+  }
+
+  @Test func itStaysWhileASnapshotNeedsIt() throws {
+    var hold: SnapshotHold?
+    let engine = try engine(keeping: 10) { hold = $0.retainVisible() }
+    let flushes = engine.statistics.flushes
+    #expect(try scan(engine, times: 20, rows: 100) == 0 && engine.statistics.flushes == flushes)
+    engine.release(try #require(hold))
+    #expect(try scan(engine, times: 1, rows: 100) == 1800)
+  }
+
+  @Test func oneOlderVersionOfEachRowStays() throws {
+    let engine = try engine(keeping: 1)
+    try engine.apply(3, 3, [(0..<1000).map { .put(Self.key($0), [2]) }])
+    engine.publish(Version(3))
+    #expect(try scan(engine, times: 40, rows: 1000) == 0)
+  }
+}
