@@ -130,7 +130,7 @@ private final class GroupingRewriter {
   func addGrouping(_ arguments: [TypedExpression], _ slot: FrameSlot) throws(SQLError) {
     var indexes: [Int] = []
     for argument in arguments {
-      guard let index = keys.firstIndex(where: { $0.expression.isSame(as: argument) }) else {
+      guard let index = keys.firstIndex(where: { $0.expression.isSame(as: argument, subqueries: areAlike) }) else {
         throw SQLError(
           .groupingError, "arguments to GROUPING must be grouping expressions of the associated query level",
           position: argument.position)
@@ -152,9 +152,14 @@ private final class GroupingRewriter {
     return nil
   }
 
-  /// A subquery is bound anew wherever it stands: `GROUP BY (SELECT …) HAVING (SELECT …) > 1` has two.
+  private func isUngrouped(_ slot: FrameSlot) -> Bool { inputSlots.contains(slot) && !keySlots.contains(slot) }
+
+  /// A subquery is bound anew wherever it stands: `GROUP BY (SELECT …) HAVING (SELECT …) > 1` has two. One that
+  /// can be computed of the groups is so, as in PostgreSQL.
   private func areAlike(_ a: Int, _ b: Int) -> Bool {
-    guard a != b, let first = written[a], let second = written[b] else { return a == b }
+    guard a != b, let first = written[a], let second = written[b],
+      binder.subqueries[b].outer.contains(where: isUngrouped)
+    else { return a == b }
     switch (binder.subqueries[a].kind, binder.subqueries[b].kind) {
     case (.scalar, .scalar), (.exists, .exists), (.array, .array): return first.isWritten(as: second)
     default: return false
@@ -183,14 +188,14 @@ private final class GroupingRewriter {
       try addGrouping(arguments, slot)
       return .column(slot, .int4, at: expression.position)
     case .column(let slot):
-      guard inputSlots.contains(slot), !keySlots.contains(slot) else { return expression }
+      guard isUngrouped(slot) else { return expression }
       if let field = fieldOfKey(slot, at: expression.position) { return field }
       throw SQLError(
         .groupingError,
         "column \"\(binder.describe(slot))\" must appear in the GROUP BY clause or be used in an aggregate function",
         position: expression.position)
     case .subplan(let id, _):
-      for slot in binder.subqueries[id].outer where inputSlots.contains(slot) && !keySlots.contains(slot) {
+      for slot in binder.subqueries[id].outer where isUngrouped(slot) {
         throw SQLError(
           .groupingError, "subquery uses ungrouped column \"\(binder.describe(slot))\" from outer query",
           position: expression.position)

@@ -34,7 +34,8 @@ final class TableWriter {
   private let items = ItemEntries()
   private let conditions: [(name: String, expression: CompiledExpression)]
   private let notNullPlaces: [Int]
-  private typealias Generated = (place: Int, expression: CompiledExpression, sources: [Int])
+  /// `sources`: the places that it is made of; nil where it calls a user's function, which may have been replaced since.
+  private typealias Generated = (place: Int, expression: CompiledExpression, sources: [Int]?)
   private let generated: [Generated]
   private let foreignKeys: [(key: ForeignKey, rule: CheckRule)]
   private typealias Referrer = (key: ForeignKey, onDelete: CheckRule, onUpdate: CheckRule)
@@ -90,7 +91,8 @@ final class TableWriter {
       guard let stored = column.generated else { continue }
       let bound = try binder.resolver.assign(
         try binder.rowValue(stored.tree, table, .generated), to: column.type, column: column.name)
-      generated.append((column.place, try CompiledExpression(bound.withoutPositions), bound.columnsUsed.sorted()))
+      let sources = bound.callsUsersFunction ? nil : bound.columnsUsed.sorted()
+      generated.append((column.place, try CompiledExpression(bound.withoutPositions), sources))
     }
     self.generated = generated
     foreignKeys = table.isUnguarded ? [] : table.foreignKeys.map { ($0, CheckRule(.reference(table, $0))) }
@@ -132,7 +134,7 @@ final class TableWriter {
   func fill(_ row: ValueBuffer, replacing old: ValueBuffer? = nil, _ context: inout EvaluationContext) throws(SQLError)
   {
     for (place, expression, sources) in generated {
-      if let old, areIdentical(old, row, sources) {
+      if let old, let sources, areIdentical(old, row, sources) {
         row[place] = old[place]
       } else {
         row[place] = try expression.value(row.frame, &context)

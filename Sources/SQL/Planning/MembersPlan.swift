@@ -14,12 +14,11 @@ package struct MembersPlan: Sendable {
   /// What is kept of each part's next row then.
   package var saved: [FrameSlot] = []
 
-  /// The pruning that all parts go by first, if it leaves one partition.
-  var choice: PartitionPruning? {
-    guard let first = pruning.first, first.path.equal.count == first.map.columns.count,
-      first.path.equal.allSatisfy(\.isSingle), parts.allSatisfy({ $0.tests.first?.pruning == 0 })
-    else { return nil }
-    return first
+  /// Whether the pruning that all parts go by first leaves one partition.
+  var choosesOne: Bool {
+    guard let first = pruning.first else { return false }
+    return first.path.equal.count == first.map.columns.count && first.path.equal.allSatisfy(\.isSingle)
+      && parts.allSatisfy { $0.tests.first?.pruning == 0 }
   }
 }
 

@@ -38,7 +38,7 @@ extension Planner {
   /// Where one partition is chosen when the statement runs, a large one is likelier than a small one.
   private func cost(of plan: MembersPlan) -> Double {
     let all = plan.parts.reduce(0) { $0 + $1.plan.cost }
-    guard plan.choice != nil else { return all }
+    guard plan.choosesOne else { return all }
     var costs: [Int: Double] = [:]
     for part in plan.parts { costs[part.tests[0].place, default: 0] += part.plan.cost }
     return Cost.seek + costs.values.sorted().reduce(0) { $0 + $1 * $1 } / max(all, 1)

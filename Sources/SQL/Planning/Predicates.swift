@@ -25,6 +25,18 @@ extension TypedExpression {
   /// Whether a subquery is in it.
   var hasSubplan: Bool { contains { if case .subplan = $0.node { true } else { false } } }
 
+  /// Whether a user's function is in it.
+  var callsUsersFunction: Bool {
+    contains { part in
+      switch part.node {
+      case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
+        .quantified(_, _, let function, _), .nullif(_, _, let function):
+        function.routine != 0
+      default: false
+      }
+    }
+  }
+
   var isNeverTrue: Bool { constantValue == .bool(false) || constantValue == .null }
 
   var hasParameter: Bool { contains { if case .parameter = $0.node { true } else { false } } }

@@ -41,15 +41,18 @@ import Testing
     #expect(plan.contains("on high") && !plan.contains("on low"), "\(plan)")
   }
 
-  @Test(arguments: [("1", "Nested Loop"), ("generate_series(1, 50)", "Hash")])
-  func fewRowsChooseTheirPartitions(_ regions: String, _ join: String) throws {
-    let parts = (0..<10).map { "CREATE TABLE sale_\($0) PARTITION OF sale FOR VALUES IN (\($0));" }
+  /// Without an index each row would read a whole partition: too much where they are more than expected.
+  @Test(arguments: [("PRIMARY KEY", "Nested Loop"), ("", "Hash Join")])
+  func aLookupCostsWhatOnePartitionDoes(_ key: String, _ join: String) throws {
+    let parts = (0..<20).map {
+      "CREATE TABLE sale_\($0) PARTITION OF sale FOR VALUES WITH (MODULUS 20, REMAINDER \($0));"
+    }
     let plan = try plan(
       """
-      CREATE TABLE sale (region int) PARTITION BY LIST (region); \(parts.joined())
-      INSERT INTO sale SELECT i % 10 FROM generate_series(1, 5000) i; CREATE TABLE chosen (id) AS SELECT \(regions); ANALYZE
-      """, "SELECT * FROM sale WHERE region IN (SELECT id FROM chosen)")
-    #expect(plan.contains(join) && plan.contains("Join Filter") == false, "\(plan)")
+      CREATE TABLE sale (id int \(key)) PARTITION BY HASH (id); \(parts.joined())
+      INSERT INTO sale SELECT generate_series(1, 10000); CREATE TABLE chosen (id) AS SELECT generate_series(1, 150); ANALYZE
+      """, "SELECT * FROM sale JOIN chosen USING (id)\(key.isEmpty ? " LIMIT 5" : "")")
+    #expect(plan.contains(join), "\(plan)")
   }
 
   @Test(arguments: [

@@ -173,7 +173,7 @@ extension DefinitionRunner {
     return (indexed + table.live.map(\.generated) + table.checks.map(\.expression)).contains { stored in
       guard let stored else { return false }
       guard let bound = try? binder.rowValue(stored.tree, table, .check) else { return true }
-      return bound.contains { if case .call(let function, _) = $0.node { function.routine != 0 } else { false } }
+      return bound.callsUsersFunction
     }
   }
 
