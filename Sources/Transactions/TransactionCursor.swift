@@ -206,6 +206,14 @@ package final class TransactionCursor {
     batchLimit = min(batchLimit * 4, RowBatch.mostRows)
   }
 
+  /// From now on `nextRows` leaves rows out, or ends, rather than step over much that does not show. What it gives is right.
+  /// For who can look elsewhere, and remembers nothing.
+  package func becomeImpatient() {
+    engineCursor.becomeImpatient()
+    mostHiddenRounds = 32
+  }
+  private var mostHiddenRounds = Int.max
+
   /// The snapshot's rows that are read and not merged yet, from `aheadPosition` on.
   private var ahead: RowBatch?
   private var aheadPosition = 0
@@ -215,7 +223,9 @@ package final class TransactionCursor {
     let ahead = self.ahead ?? RowBatch()
     self.ahead = ahead
     batch.clear()
-    while batch.count == 0 {
+    var rounds = 0
+    while batch.count == 0, rounds < mostHiddenRounds {
+      rounds += 1
       if aheadPosition == ahead.count, !isEngineDone {
         aheadPosition = 0
         try fill(ahead, withKeys: true)

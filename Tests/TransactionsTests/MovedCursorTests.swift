@@ -58,6 +58,24 @@ import Transactions
     #expect(moved > 100)
   }
 
+  @Test(arguments: [false, true], [false, true])
+  func anImpatientCursorEndsAtAHole(_ reverse: Bool, _ isOwn: Bool) throws {
+    let database = try TestDatabase()
+    let writer = try database.begin(.readCommitted)
+    for number in 0..<1000 { try writer.put(key(number), [1]) }
+    try writer.commit()
+    try database.engine.flush()
+    var reader = try database.begin(.readCommitted)
+    for number in 10..<990 { try reader.delete(key(number)) }
+    if !isOwn {
+      try reader.commit()
+      reader = try database.begin(.readCommitted)
+    }
+    let cursor = try reader.cursor(KeyRange(prefix: [UInt8(ascii: "k")]), reverse: reverse, isRemembered: false)
+    cursor.becomeImpatient()
+    #expect(try rest(cursor, inBatches: true) == (0..<10).map { key(reverse ? 999 - $0 : $0) + [1] })
+  }
+
   /// Few writes lie between long runs of the snapshot, many take turns with it.
   @Test(arguments: [1, 8, 900], [false, true])
   func batchesHaveTheTransactionsOwnWrites(_ writes: Int, _ reverse: Bool) throws {

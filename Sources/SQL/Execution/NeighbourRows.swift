@@ -58,6 +58,7 @@ final class NeighbourRows {
     cursor = try sqlErrors { () throws(TransactionError) in
       try transaction.cursor(range, reverse: isReverse, isRemembered: false)
     }
+    cursor?.becomeImpatient()
     (position, credit, hits) = (0, 4 * Self.worth, 0)
   }
 

@@ -89,10 +89,12 @@ extension Engine {
   /// What clearing writes, about. Long entries count as several.
   private func entries(at places: LitterPlaces) -> UInt64 {
     let levels = store.current.levels.map { $0.map(\.metadata) }
-    var tables = levels[0] + levels[1...].joined().filter(places.concern)
-    // Level 0 is merged with all that it overlaps.
-    if let base = levels[1...].first(where: { !$0.isEmpty }) {
-      tables += base.filter { table in !places.concern(table) && levels[0].contains { $0.overlaps(table) } }
+    let filled = levels[1...].filter { !$0.isEmpty }
+    // The memtable and level 0 may reach over all of the first level below them.
+    var tables = levels[0] + (filled.first ?? [])
+    for (above, level) in zip(filled, filled.dropFirst()) {
+      let pushed = above.filter(places.concern)
+      tables += level.filter { table in places.concern(table) || pushed.contains { $0.overlaps(table) } }
     }
     let waiting = writer.withLock { max($0.active.count, $0.active.usedBytes / 128) }
     return tables.reduce(UInt64(waiting)) { $0 + max($1.entryCount, $1.sizeBytes / 64) }

@@ -171,6 +171,9 @@ package final class EngineCursor {
     return true
   }
 
+  /// From now on it ends early rather than step over much more than it shows.
+  package func becomeImpatient() { unsafe cursor.becomeImpatient() }
+
   /// Moves to the next key (the previous one for a reverse cursor), or returns false at the end. After an error the
   /// cursor is at its end.
   package func next() throws(StorageError) -> Bool { unsafe try cursor.next() }

@@ -37,6 +37,8 @@ package final class VisibleCursor<Base: InternalCursor> {
   /// How many more hidden entries are stepped over until that is told, and how many keys were shown meanwhile.
   @exclusivity(unchecked) private var untilLitter = Int.max
   @exclusivity(unchecked) private var shown = 0
+  /// The steps after which it ends, wherever it is; each key that it shows adds some.
+  @exclusivity(unchecked) private var stepsLeft = Int.max / 2
   /// How many deleted keys were stepped over at the range's beginning.
   @exclusivity(unchecked) private(set) var deletionsPassed = 0
 
@@ -78,6 +80,9 @@ package final class VisibleCursor<Base: InternalCursor> {
     unsafe untilLitter = litter.steps
   }
 
+  /// From now on it ends early rather than step over much more than it shows.
+  func becomeImpatient() { unsafe (stepsLeft, gaps) = (4 * patience, nil) }
+
   /// Begins anew with another range; false where range deletions are in the way, which were looked up for the first one.
   func begin(_ range: KeyRange) -> Bool {
     guard !hasDeletions, let upper, let end = range.upper else { return false }
@@ -87,6 +92,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     unsafe isSought = false
     unsafe newer = 0
     unsafe failure = nil
+    unsafe given = 0
     unsafe state = range.isEmpty ? .ended : .new
     return true
   }
@@ -147,10 +153,11 @@ package final class VisibleCursor<Base: InternalCursor> {
     }
     unsafe state = .ended
     var newer = 0
-    while base.isValid {
+    while base.isValid, unsafe stepsLeft > 0 {
       let key = unsafe base.key
       if let upper, unsafe compareKeys(key, upper.bytes) >= 0 { return false }
       if base.version > snapshot {
+        unsafe stepsLeft &-= 1
         newer += 1
         if newer > patience {
           newer = 0
@@ -190,7 +197,14 @@ package final class VisibleCursor<Base: InternalCursor> {
 
   /// Something was looked at that does not show.
   private func passHidden() throws(StorageError) {
+    unsafe stepsLeft &-= 1
     if unsafe meter.isRaised(after: 32) { throw .interrupted }
+  }
+
+  @inline(__always)
+  private func count(shown keys: Int) {
+    unsafe shown &+= keys
+    unsafe stepsLeft &+= 4 &* keys
   }
 
   /// An entry of `lastKey` was stepped over that no later snapshot shows either.
@@ -212,7 +226,7 @@ package final class VisibleCursor<Base: InternalCursor> {
 
   @inline(__always)
   private func show() -> Bool {
-    unsafe shown &+= 1
+    count(shown: 1)
     unsafe state = .onEntry
     return true
   }
@@ -281,19 +295,16 @@ package final class VisibleCursor<Base: InternalCursor> {
   // MARK: Many at once
 
   /// Moves on by as many visible keys as `batch` has begun to take, and leaves them in it; by none at the end. Use either
-  /// this or `next`. Where keys come backwards, or range deletions must be asked about each, it is one key at a time.
+  /// this or `next`.
   package func next(into batch: RowBatch) throws(StorageError) {
-    guard isForward, !hasDeletions else {
-      if try next() { unsafe batch.add(key, value) }
-      return
-    }
-    if unsafe batch !== attached {
-      unsafe attached = batch
-      base.giveBlocks(to: batch)
-    }
     if let error = unsafe failure {
       unsafe failure = nil
       throw error
+    }
+    guard isForward, !hasDeletions else { return try copy(into: batch) }
+    if unsafe batch !== attached {
+      unsafe attached = batch
+      base.giveBlocks(to: batch)
     }
     // So many rows are there of all keys before `lastKey`, and of it unless it is only sought.
     var settled = 0
@@ -306,6 +317,24 @@ package final class VisibleCursor<Base: InternalCursor> {
   }
 
   @exclusivity(unchecked) private var failure: StorageError?
+  /// How many keys `copy` has given.
+  @exclusivity(unchecked) private var given = 0
+
+  /// Where keys come backwards, or range deletions must be asked about each, one costs as much in a batch as alone. So the
+  /// first come one by one, which is all that a page of the newest rows takes.
+  private func copy(into batch: RowBatch) throws(StorageError) {
+    defer { unsafe given &+= batch.count }
+    guard unsafe given >= 32 else {
+      if try next() { unsafe batch.add(key, value) }
+      return
+    }
+    do throws(StorageError) {
+      while !batch.isFull, unsafe batch.count < given / 4, try next() { unsafe batch.addCopy(key, value) }
+    } catch {
+      guard unsafe batch.count > 0 else { throw error }
+      unsafe failure = error
+    }
+  }
 
   private func fill(_ batch: RowBatch, _ settled: inout Int) throws(StorageError) {
     switch unsafe state {
@@ -320,13 +349,13 @@ package final class VisibleCursor<Base: InternalCursor> {
       try seekLower()
     }
     unsafe state = .ended
-    while base.isValid {
+    while base.isValid, unsafe stepsLeft > 0 {
       if let upper, unsafe compareKeys(base.key, upper.bytes) >= 0 { return }
       try passHidden()
       let before = unsafe batch.count
       if unsafe try base.collect(into: batch, before: upper?.bytes, at: snapshot) {
         unsafe lastKey.assign(base.sourceKey)
-        if unsafe batch.count == before { passLitter() } else { unsafe shown &+= batch.count &- before }
+        if unsafe batch.count == before { passLitter() } else { unsafe count(shown: batch.count &- before) }
         unsafe isSought = false
         unsafe newer = 0
         settled = unsafe batch.count
@@ -380,7 +409,7 @@ package final class VisibleCursor<Base: InternalCursor> {
       passed = 0
     }
     unsafe state = .ended
-    while base.isValid {
+    while base.isValid, unsafe stepsLeft > 0 {
       unsafe lastKey.assign(base.key)
       if unsafe compareKeys(lastKey.bytes, lower.bytes) < 0 { break }
       let decision = try decideBackward()
@@ -403,7 +432,7 @@ package final class VisibleCursor<Base: InternalCursor> {
           continue
         }
       }
-      unsafe shown &+= 1
+      count(shown: 1)
       unsafe state = .positioned
       return true
     }

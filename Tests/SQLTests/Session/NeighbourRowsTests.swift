@@ -13,9 +13,9 @@ import Testing
       """
       CREATE TABLE t (id int PRIMARY KEY, place int, note text); CREATE INDEX by_place ON t (place, id);
       INSERT INTO t SELECT id, \(place), repeat(id::text, id % 40) FROM generate_series(1, 3000) id;
-      DELETE FROM t WHERE id % 97 = 0; ANALYZE; BEGIN
+      DELETE FROM t WHERE id % 97 = 0 OR id BETWEEN 100 AND 400; ANALYZE; BEGIN
       """)
-    for change in ["SELECT", "UPDATE t SET note = 'new' WHERE id % 50 = 0", "DELETE FROM t WHERE id % 70 < 9"] {
+    for change in ["SELECT", "UPDATE t SET note = 'new' WHERE id % 50 = 0", "DELETE FROM t WHERE id % 700 < 90"] {
       _ = session.lines(change)
       for way in ["ASC", "DESC"] {
         // The plan expects a hundred rows.
