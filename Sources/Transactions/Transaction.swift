@@ -436,6 +436,15 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     return try TransactionCursor(self, range, isReverse: reverse, isRemembered: isRemembered)
   }
 
+  /// See `Engine.pieces`. Nil where the transaction has written to the range, which no cut would show, or the cuts cannot be read.
+  package func pieces(
+    of range: KeyRange, chosen: (UnsafeRawBufferPointer) -> Bool
+  ) -> (chosen: [KeyRange], count: Int)? {
+    settle()
+    guard unsafe !writes.touches(range), staged?.touches(range) != true else { return nil }
+    return unsafe try? manager.engine.pieces(of: range, chosen: chosen)
+  }
+
   // MARK: Locks that are recorded in the write set alone
 
   override func claimed(_ key: UnsafeRawBufferPointer) -> (entry: UInt32, strength: UInt8)? {

@@ -104,3 +104,9 @@ WHERE a.attrelid = 'line'::regclass AND a.attnum > 0 ORDER BY a.attnum;
 WITH own AS (SELECT id, total FROM purchase WHERE buyer = 10),
 worth AS (SELECT purchase, sum(price) AS s FROM line WHERE purchase IN (SELECT id FROM own) GROUP BY 1)
 SELECT own.id, own.total, worth.s FROM own JOIN worth ON worth.purchase = own.id ORDER BY 1;
+
+-- 32 many rows, the newest first
+SELECT count(*), sum(total) FROM (SELECT total FROM purchase ORDER BY id DESC LIMIT 50000) t;
+
+-- 33 a sample of blocks
+SELECT count(*) > 0 FROM line TABLESAMPLE SYSTEM (1);

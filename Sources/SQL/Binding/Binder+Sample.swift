@@ -4,7 +4,7 @@ internal import Values
 // `FROM t TABLESAMPLE bernoulli (10) REPEATABLE (1)`: each row with a chance of ten in a hundred.
 //
 // A row is chosen by a hash of its key and the seed, so the same seed chooses the same rows for as long as they are there.
-// SYSTEM, which chooses pages in PostgreSQL, chooses rows too: every row has the chance that is asked for.
+// SYSTEM chooses blocks where it can (BlockSampleSource.swift), but not with a seed: blocks change while rows stay.
 
 extension Binder {
   func sampled(
@@ -35,17 +35,22 @@ extension Binder {
       let value = try bind(seed, around, .fromFunction)
       arguments.append(try resolver.coerce(value, to: .float8, .implicit, at: position))
     }
-    let chosen = arguments.count == 3 ? RowSampling.repeatable : RowSampling.fresh
+    let chosen =
+      arguments.count == 3 ? RowSampling.repeatable : method == "system" ? RowSampling.blocks : RowSampling.rows
     return .filter(plan, TypedExpression(.call(chosen, arguments), .bool))
   }
 }
 
-private enum RowSampling {
+enum RowSampling {
   static let argumentState = SQLState(rawValue: "2202H")
 
-  static let fresh = ScalarFunction("table_sample", [.bytea, .float4], returns: .bool, .stable, strict: false) {
-    (a, c) throws(SQLError) in
-    Value(try isChosen(a[0].bytes, a[1], ExecutionState.of(c).sampleSeed))
+  static let rows = fresh("table_sample")
+  static let blocks = fresh("block_sample")
+
+  private static func fresh(_ name: String) -> ScalarFunction {
+    ScalarFunction(name, [.bytea, .float4], returns: .bool, .stable, strict: false) { (a, c) throws(SQLError) in
+      Value(isChosen(a[0].bytes, try chance(a[1]), try ExecutionState.of(c).sampleSeed))
+    }
   }
 
   static let repeatable = ScalarFunction(
@@ -54,15 +59,19 @@ private enum RowSampling {
     guard !a[2].isNull else {
       throw SQLError(SQLState(rawValue: "2202G"), "TABLESAMPLE REPEATABLE parameter cannot be null")
     }
-    return Value(try isChosen(a[0].bytes, a[1], a[2].double.bitPattern))
+    return Value(isChosen(a[0].bytes, try chance(a[1]), a[2].double.bitPattern))
   }
 
-  private static func isChosen(_ key: Bytes, _ percent: Value, _ seed: UInt64) throws(SQLError) -> Bool {
+  static func chance(_ percent: Value) throws(SQLError) -> Double {
     guard !percent.isNull else { throw SQLError(argumentState, "TABLESAMPLE parameter cannot be null") }
     let chance = percent.double / 100
     guard chance >= 0, chance <= 1 else {
       throw SQLError(argumentState, "sample percentage must be between 0 and 100")
     }
+    return chance
+  }
+
+  static func isChosen(_ key: Bytes, _ chance: Double, _ seed: UInt64) -> Bool {
     // FNV-1a, and a last round that spreads the end of the key over all bits.
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325 ^ seed
     for byte in key { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }

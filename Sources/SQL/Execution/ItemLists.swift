@@ -19,6 +19,10 @@ final class ItemLists {
   private let keys = Arena(initialBytes: 4096)
   private let batch = RowBatch()
   private var transaction: Transaction
+  /// For lists, and for looks that do not count as read. They go on from one search to the next.
+  private var reader = ScanCursor()
+  private var looker = ScanCursor()
+  private var rowKey = ByteBuffer(capacity: 64)
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ transaction: Transaction) {
     (self.state, self.transaction) = (state, transaction)
@@ -27,8 +31,23 @@ final class ItemLists {
   }
 
   func reset(_ transaction: Transaction) {
+    if transaction !== self.transaction { close() }
     self.transaction = transaction
     keys.reset()
+  }
+
+  /// Ends the reading of a stream.
+  func pause() { reader.rest(isLast: false) }
+
+  func close() {
+    reader.close()
+    looker.close()
+  }
+
+  private func look(at range: KeyRange) throws(SQLError) -> TransactionCursor {
+    try sqlErrors { () throws(TransactionError) in
+      try looker.open(range, transaction, reverse: false, isRemembered: false)
+    }
   }
 
   /// A need of the condition's column, as keys of the index.
@@ -44,8 +63,8 @@ final class ItemLists {
     case .anything: return nil
     case .nothing: return []
     case .item(let item): return try list(KeyRange(lower: item, upper: item + [KeyCodec.afterAll]))
-    case .range(let first, let last): return try list(KeyRange(lower: first, upper: last)).map { ordered($0) }
-    case .ranges, .shapes: return try rows(need, most: .max).map { ordered($0) }
+    case .range(let first, let last): return try ordered(list(KeyRange(lower: first, upper: last)) ?? [])
+    case .ranges, .shapes: return try ordered(rows(need, most: .max) ?? [])
     case .some(let count, let items): return try rows(having: count, of: items)
     case .any(let parts):
       var all: [Bytes] = []
@@ -53,7 +72,7 @@ final class ItemLists {
         guard let rows = try rows(part, among: nil) else { return nil }
         all += rows
       }
-      return ordered(all)
+      return try ordered(all)
     case .all(let parts):
       if parts.count == 1, known == nil { return try rows(parts[0], among: nil) }
       var rows = known
@@ -88,18 +107,20 @@ final class ItemLists {
         if let rows { all += rows } else { long.append(item) }
       }
       left = long
-      if left.isEmpty || left.count <= spare && most >= all.count { return ordered(all, least: count - left.count) }
+      if left.isEmpty || left.count <= spare && most >= all.count { return try ordered(all, least: count - left.count) }
       // Many long ones are not begun again and again.
       most = left.count > spare && most > RowBatch.mostRows ? .max : 4 * most
     }
   }
 
   /// Those that are there `least` times or more, in order.
-  private func ordered(_ rows: [Bytes], least: Int = 1) -> [Bytes] {
-    let rows = rows.sorted { $0.compare($1) < 0 }
+  private func ordered(_ rows: [Bytes], least: Int = 1) throws(SQLError) -> [Bytes] {
+    let order = try RowOrder.sorted(keys: rows, common: KeySpace.prefixLength)
     var (result, start) = ([Bytes](), 0)
-    for place in rows.indices where place + 1 == rows.count || !rows[place].equals(rows[place + 1]) {
-      if place + 1 - start >= least { result.append(rows[place]) }
+    for place in order.indices {
+      let row = rows[Int(order[place])]
+      guard place + 1 == order.count || !row.equals(rows[Int(order[place + 1])]) else { continue }
+      if place + 1 - start >= least { result.append(row) }
       start = place + 1
     }
     return result
@@ -119,8 +140,8 @@ final class ItemLists {
 
   /// The rows' keys of all entries in a range; nil if they are more than `most`.
   private func list(_ range: KeyRange, most: Int = .max) throws(SQLError) -> [Bytes]? {
-    let cursor = try sqlErrors { () throws(TransactionError) in try transaction.cursor(range) }
-    defer { cursor.close() }
+    let cursor = try sqlErrors { () throws(TransactionError) in try reader.open(range, transaction, reverse: false) }
+    defer { pause() }
     var rows: [Bytes] = []
     while try take(cursor, into: &rows) { if rows.count > most { return nil } }
     return rows
@@ -132,7 +153,6 @@ final class ItemLists {
   ) throws(SQLError) -> Bool {
     try state.services.checkInterrupt()
     let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: true) }
-    var rowKey = ByteBuffer(capacity: 64)
     for place in 0..<count {
       let key = unsafe Bytes(batch.key(place))
       if area?.holds(key) == false { continue }
@@ -145,13 +165,12 @@ final class ItemLists {
     return count > 0
   }
 
-  /// Where a search stands whose rows are taken as they are found.
+  /// Where a search stands whose rows are taken as they are found. Nothing else is read until `pause`.
   struct Stream {
     fileprivate var intervals: ArraySlice<ItemInterval> = []
-    fileprivate var cursor = ScanCursor()
     /// Of a search for shapes: the levels that are left, and the area of the one that is read.
     fileprivate var search: ShapeSearch?
-    fileprivate var levels: ArraySlice<ItemInterval> = []
+    fileprivate var levels: ArraySlice<UInt8> = []
     fileprivate var area: ShapeSearch.Area?
 
     /// Nil where the need is not of intervals.
@@ -160,27 +179,25 @@ final class ItemLists {
       case .ranges(let ranges): intervals = ranges[...]
       case .shapes(let search):
         self.search = search
-        levels = search.levels.map { (first: search.prefix + [$0], last: search.prefix + [$0 + 1]) }[...]
+        levels = search.levels[...]
       default: return nil
       }
     }
-
-    mutating func close() { cursor.close() }
   }
 
   /// Adds the rows of the next entries, which may be none; false at the end.
   func readOn(_ stream: inout Stream, into rows: inout [Bytes]) throws(SQLError) -> Bool {
     while true {
-      if let cursor = stream.cursor.current, try take(cursor, within: stream.area, into: &rows) { return true }
-      stream.cursor.rest(isLast: false)
+      if let cursor = reader.current, try take(cursor, within: stream.area, into: &rows) { return true }
+      pause()
       // An area has few intervals: to read them is no more than to look for the next entry.
       let next =
         stream.area == nil
         ? try nextInterval(&stream.intervals)
         : stream.intervals.popFirst().map { KeyRange(lower: $0.first, upper: $0.last) }
       if let next {
-        try sqlErrors { () throws(TransactionError) in try stream.cursor.open(next, transaction, reverse: false) }
-      } else if let search = stream.search, let level = try nextInterval(&stream.levels)?.lower.last {
+        _ = try sqlErrors { () throws(TransactionError) in try reader.open(next, transaction, reverse: false) }
+      } else if let search = stream.search, let level = try nextLevel(&stream.levels, search) {
         let area = search.area(level)
         (stream.area, stream.intervals) = (area, area.intervals[...])
       } else {
@@ -192,7 +209,7 @@ final class ItemLists {
   /// The rows that a need leaves, in any order, and a row as often as it has an entry; nil if they are more than `most`.
   func rows(_ need: ItemNeed, most: Int) throws(SQLError) -> [Bytes]? {
     guard var stream = Stream(need) else { return try rows(need, among: nil).flatMap { $0.count <= most ? $0 : nil } }
-    defer { stream.close() }
+    defer { pause() }
     var rows: [Bytes] = []
     while try readOn(&stream, into: &rows) { if rows.count > most { return nil } }
     return rows
@@ -202,19 +219,28 @@ final class ItemLists {
   /// remember that reads them all.
   private func nextInterval(_ left: inout ArraySlice<ItemInterval>) throws(SQLError) -> KeyRange? {
     if transaction.isolation != .serializable, let first = left.first?.first, let end = left.last?.last {
-      let next = try entry(in: KeyRange(lower: first, upper: end))
-      left = left.drop { next?.lexicographicallyPrecedes($0.last) != true }
+      let cursor = try look(at: KeyRange(lower: first, upper: end))
+      defer { looker.rest(isLast: false) }
+      guard try sqlErrors({ () throws(TransactionError) in try cursor.next() }) else {
+        left = []
+        return nil
+      }
+      let next = unsafe Bytes(cursor.key)
+      left = left.drop { !next.lexicographicallyPrecedes($0.last) }
     }
     return left.popFirst().map { KeyRange(lower: $0.first, upper: $0.last) }
   }
 
-  /// The first key of a range.
-  private func entry(in range: KeyRange) throws(SQLError) -> [UInt8]? {
-    try sqlErrors { () throws(TransactionError) in
-      let cursor = try transaction.cursor(range, isRemembered: false)
-      defer { cursor.close() }
-      return try cursor.next() ? unsafe Array(cursor.key) : nil
+  /// The same for the levels of shapes.
+  private func nextLevel(_ left: inout ArraySlice<UInt8>, _ search: ShapeSearch) throws(SQLError) -> UInt8? {
+    if transaction.isolation != .serializable, let first = left.first, let last = left.last {
+      let cursor = try look(at: KeyRange(lower: search.prefix + [first], upper: search.prefix + [last + 1]))
+      defer { looker.rest(isLast: false) }
+      let isThere = try sqlErrors { () throws(TransactionError) in try cursor.next() }
+      let level = isThere ? unsafe Bytes(cursor.key)[search.prefix.count] : .max
+      left = left.drop { $0 < level }
     }
+    return left.popFirst()
   }
 
   /// The most entries of a list that are counted.
@@ -253,10 +279,8 @@ final class ItemLists {
   }
 
   private func count(_ range: KeyRange, most: Int) throws(SQLError) -> Int {
-    let cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(range, isRemembered: false)
-    }
-    defer { cursor.close() }
+    let cursor = try look(at: range)
+    defer { looker.rest(isLast: false) }
     var count = 0
     while count < min(most + 1, ItemLists.mostCounted) {
       let more = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: false) }

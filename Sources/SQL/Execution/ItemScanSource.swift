@@ -25,7 +25,7 @@ final class ItemScanSource: TableSource {
 
   override func open() throws(SQLError) {
     try begin()
-    close()
+    pause()
     var needs: [ItemNeed] = []
     for (condition, query) in conditions {
       let value = unsafe try query.value(frame, &context)
@@ -64,9 +64,14 @@ final class ItemScanSource: TableSource {
   }
 
   override func close() {
+    pause()
+    lists.close()
+  }
+
+  private func pause() {
     whole?.close()
     isWhole = false
-    stream?.close()
+    lists.pause()
     stream = nil
     forgetRows()
   }

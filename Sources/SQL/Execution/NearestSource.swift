@@ -43,7 +43,7 @@ final class NearestSource: TableSource {
 
   override func open() throws(SQLError) {
     try begin()
-    close()
+    forget()
     let value = unsafe try query.value(frame, &context)
     surroundings = try Surroundings(order.item.parts, column: order.item.column, around: value, radius: radius)
     reach = 0
@@ -59,6 +59,11 @@ final class NearestSource: TableSource {
   }
 
   override func close() {
+    forget()
+    lists.close()
+  }
+
+  private func forget() {
     (seen, newlySeen, waiting, far, reach) = ([], 0, [], [], nil)
     keys.reset()
   }

@@ -1,5 +1,6 @@
 internal import Platform
 internal import Syntax
+internal import Values
 
 // Rows in the order of some keys.
 //
@@ -34,6 +35,24 @@ struct RowOrder {
           second: hasSecond ? orders[1].prefix(store.value(row, columns[1])) : 0, row: Int32(truncatingIfNeeded: row)))
     }
     return try order.rows(isDecided: orders.count <= 2 && orders.allSatisfy(\.hasWholePrefix), compare)
+  }
+
+  /// The places of keys in their order, which all begin with the same `common` bytes.
+  static func sorted(keys: [Bytes], common: Int) throws(SQLError) -> [Int32] {
+    func number(_ key: Bytes, _ start: Int) -> UInt64 {
+      if start + 8 <= key.count { return key.load(start, as: UInt64.self).byteSwapped }
+      var number: UInt64 = 0
+      for place in start..<max(start, key.count) { number |= UInt64(key[place]) << UInt64(56 - 8 * (place - start)) }
+      return number
+    }
+    var order = RowOrder()
+    order.entries.reserveCapacity(keys.count)
+    for (row, key) in keys.enumerated() {
+      order.entries.append(
+        Entry(prefix: number(key, common), second: number(key, common + 8), row: Int32(truncatingIfNeeded: row)))
+    }
+    let isDecided = keys.allSatisfy { $0.count == keys[0].count && $0.count <= common + 16 }
+    return try order.rows(isDecided: isDecided) { keys[$0].compare(keys[$1]) }
   }
 
   /// The rows in order; `compare` decides between those whose numbers are equal, then the number of the row.

@@ -114,15 +114,21 @@ struct ScanCursor {
   /// It has done its range.
   private var idle: TransactionCursor?
 
-  mutating func open(_ range: KeyRange, _ transaction: Transaction, reverse: Bool) throws(TransactionError) {
+  /// All its ranges are read in one direction, and all or none are remembered.
+  @discardableResult
+  mutating func open(
+    _ range: KeyRange, _ transaction: Transaction, reverse: Bool, isRemembered: Bool = true
+  ) throws(TransactionError) -> TransactionCursor {
     if let kept = idle, try kept.move(to: range) {
       current = kept
       idle = nil
-      return
+      return kept
     }
     idle?.close()
     idle = nil
-    current = try transaction.cursor(range, reverse: reverse)
+    let cursor = try transaction.cursor(range, reverse: reverse, isRemembered: isRemembered)
+    current = cursor
+    return cursor
   }
 
   /// Ends the range at hand. `isLast`: no other is to be expected.
@@ -198,6 +204,8 @@ final class KeyListSource: TableSource {
 
 /// The rows of a table in key order, within bounds; from the cursor by batches.
 final class TableScanSource: TableSource {
+  var blocks: BlockSample?
+  private var isWhole = true
   private var ranges: [KeyRange] = []
   private var cursor = ScanCursor()
   private var nextRange = 0
@@ -229,11 +237,13 @@ final class TableScanSource: TableSource {
     // An older version is read in a transaction of its own.
     if plan.scan.asOf != nil { cursor.close() }
     sample = nil
-    if !plan.path.hasBounds {
+    let pieces = blocks?.pieces[plan.scan.table.storage]
+    isWhole = pieces == nil && !plan.path.hasBounds
+    if isWhole {
       ranges = [KeySpace.range(plan.scan.table.storage)]
       if plan.scan.asOf == nil, state.services.statistics.wantsSample(plan.scan.table.storage) { sample = RowSample() }
     } else {
-      ranges = unsafe try bounds.ranges(frame, &context)
+      ranges = if let pieces { pieces } else { unsafe try bounds.ranges(frame, &context) }
       if plan.path.reverse { ranges.reverse() }
     }
     nextRange = 0
@@ -297,14 +307,14 @@ final class TableScanSource: TableSource {
         try tick(Int32(count - passedCount))
       }
       if count > 0 { return true }
-      self.cursor.rest(isLast: !plan.path.hasBounds)
+      self.cursor.rest(isLast: isWhole)
       try tellStatistics()
     }
   }
 
   /// At the end: a scan of the whole table has counted it.
   private func tellStatistics() throws(SQLError) {
-    guard !plan.path.hasBounds, plan.scan.asOf == nil else { return }
+    guard isWhole, plan.scan.asOf == nil else { return }
     let table = plan.scan.table
     if let sample, seen > 0 {
       state.services.statistics.set(table.storage, try TableStatistics(rows: Double(seen), sample, of: table))
@@ -319,7 +329,7 @@ final class TableScanSource: TableSource {
     let range = ranges[nextRange]
     nextRange += 1
     try sqlErrors { () throws(TransactionError) in
-      unsafe try cursor.open(range, transaction, reverse: plan.path.reverse)
+      _ = unsafe try cursor.open(range, transaction, reverse: plan.path.reverse)
     }
     unsafe isRemembering = cursor.current!.isRemembering
     return true
@@ -327,7 +337,7 @@ final class TableScanSource: TableSource {
 
   private func pause() {
     if let cursor = cursor.current { cursor.taken = unsafe position }
-    cursor.rest(isLast: !plan.path.hasBounds)
+    cursor.rest(isLast: isWhole)
     unsafe position = 0
     unsafe rowCount = 0
   }
@@ -397,7 +407,7 @@ final class IndexScanSource: TableSource {
         let range = ranges[nextRange]
         nextRange += 1
         try sqlErrors { () throws(TransactionError) in
-          unsafe try self.cursor.open(range, transaction, reverse: plan.path.reverse)
+          _ = unsafe try self.cursor.open(range, transaction, reverse: plan.path.reverse)
         }
         continue
       }

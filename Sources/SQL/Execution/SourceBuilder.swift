@@ -7,6 +7,8 @@ struct SourceBuilder {
   private static let mostRowsMeasured = 50_000.0
 
   let state: ExecutionState
+  /// Of the tables below.
+  var sample: BlockSample?
   init(_ state: ExecutionState) { self.state = state }
 
   func build(_ node: PlanNode) throws(SQLError) -> RowSource {
@@ -29,7 +31,9 @@ struct SourceBuilder {
       if plan.path.nearest != nil { return unsafe try NearestSource(state, plan, transaction: state.transaction) }
       if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
       if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }
-      return unsafe try TableScanSource(state, plan, transaction: state.transaction)
+      let scan = unsafe try TableScanSource(state, plan, transaction: state.transaction)
+      scan.blocks = sample
+      return scan
     case .members(let plan):
       var inputs: [RowSource] = []
       for part in plan.parts { inputs.append(try build(part.plan)) }
@@ -39,7 +43,9 @@ struct SourceBuilder {
     case .values(let rows, let slots): return try ValuesSource(state, rows, slots)
     case .constants(let rows, let slots): return ConstantRowsSource(state, rows, slots)
     case .function(let function): return try FunctionSource(state, function, input: nil)
-    case .filter(let input, let condition): return try FilterSource(state, try build(input), condition)
+    case .filter(let input, let condition):
+      if let sampled = try BlockSampleSource.make(self, input, condition) { return sampled }
+      return try FilterSource(state, try build(input), condition)
     case .gate(let input, let condition): return try GateSource(state, try build(input), condition)
     case .project(let input, let items): return try ProjectSource(state, try build(input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try build(input))

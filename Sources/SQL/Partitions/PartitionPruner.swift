@@ -14,6 +14,7 @@ final class PartitionPruner {
   /// By hash: the values of each column.
   private let choices: [Choice]
   private let isNullAsked: Bool
+  private let alternatives: [PartitionPruner]
 
   init(_ pruning: PartitionPruning) throws(SQLError) {
     self.pruning = pruning
@@ -30,6 +31,7 @@ final class PartitionPruner {
         isNullAsked = true
       }
     }
+    alternatives = try pruning.alternatives.map { (other) throws(SQLError) in try PartitionPruner(other) }
     self.choices = choices
     self.isNullAsked = isNullAsked
   }
@@ -47,6 +49,12 @@ final class PartitionPruner {
   }
 
   func places(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Set<Int> {
+    var places = try ownPlaces(frame, &context)
+    for other in alternatives { places.formUnion(try other.places(frame, &context)) }
+    return places
+  }
+
+  private func ownPlaces(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Set<Int> {
     let map = pruning.map
     if map.strategy == .hash { return try hashed(frame, &context) }
     // No range takes a null.

@@ -16,7 +16,7 @@ package struct MembersPlan: Sendable {
 
   /// Whether the pruning that all parts go by first leaves one partition.
   var choosesOne: Bool {
-    guard let first = pruning.first else { return false }
+    guard let first = pruning.first, first.alternatives.isEmpty else { return false }
     return first.path.equal.count == first.map.columns.count && first.path.equal.allSatisfy(\.isSingle)
       && parts.allSatisfy { $0.tests.first?.pruning == 0 }
   }
@@ -32,6 +32,8 @@ package struct PartitionTest: Sendable {
 package struct PartitionPruning: Sendable {
   package var map: PartitionMap
   package var path: AccessPath
+  /// Of a condition with OR: what its other parts say. A partition is left if any leaves it.
+  package var alternatives: [PartitionPruning] = []
   /// Whether it says the same for the whole statement, rather than for each row of another table.
   package var isInitial: Bool
 }

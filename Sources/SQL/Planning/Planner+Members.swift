@@ -58,11 +58,10 @@ extension Planner {
     }
     let left = places(conditions, scan, table, map)
     let denials = map.strategy == .list ? denials(conditions, scan, table) : nil
-    var pruning: Int?
-    if let later = self.pruning(conditions, scan, table, map), !isConstant(later.path) {
-      pruning = plan.pruning.count
-      plan.pruning.append(later)
-    }
+    var later = conditions.compactMap { alternatives(of: $0, scan, table, map) }
+    if let all = pruning(conditions, scan, table, map), !isConstant(all.path) { later.insert(all, at: 0) }
+    let prunings = plan.pruning.count..<plan.pruning.count + later.count
+    plan.pruning += later
     for place in left?.sorted() ?? Array(map.partitions.indices) {
       guard let child = binder.catalog.tables[map.partitions[place]] else { continue }
       if let (slot, tests) = denials, case .list(let values)? = child.bound, values.count <= 32,
@@ -70,7 +69,7 @@ extension Planner {
       {
         continue
       }
-      let own = pruning.map { [PartitionTest(pruning: $0, place: place)] } ?? []
+      let own = prunings.map { PartitionTest(pruning: $0, place: place) }
       collect(child, scan, conditions, tests + own, &plan, &leaves)
     }
   }
@@ -135,6 +134,18 @@ extension Planner {
     if map.strategy == .hash, path.equal.count < parts.count { return nil }
     let others = path.conditions.reduce(into: SlotSet()) { $0.formUnion(slots($1)) }.subtracting(own)
     return PartitionPruning(map: map, path: path, isInitial: others.isEmpty)
+  }
+
+  /// What the parts of an OR say of the partition key, if each says something, and not all by constants.
+  private func alternatives(
+    of condition: TypedExpression, _ scan: TableScan, _ table: TableDescriptor, _ map: PartitionMap
+  ) -> PartitionPruning? {
+    guard case .or(let parts) = condition.node else { return nil }
+    let all = parts.compactMap { pruning($0.conjuncts, scan, table, map) }
+    guard all.count == parts.count, !all.allSatisfy({ isConstant($0.path) }), var first = all.first else { return nil }
+    first.alternatives = Array(all.dropFirst())
+    first.isInitial = all.allSatisfy(\.isInitial)
+    return first
   }
 
   /// The conditions that say which constants the partition key is not, as no interval does: `state <> 'done'`.

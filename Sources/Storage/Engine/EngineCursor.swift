@@ -124,6 +124,16 @@ extension EngineSource {
     case .taken(let cursor): unsafe cursor.collect(into: batch, before: limit, at: snapshot)
     }
   }
+
+  mutating func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) throws(StorageError) -> Bool {
+    switch self {
+    case .memtable(let cursor): unsafe cursor.collectBackward(into: batch, most: most, behind: floor, at: snapshot)
+    case .level(let cursor): unsafe try cursor.collectBackward(into: batch, most: most, behind: floor, at: snapshot)
+    case .taken: false
+    }
+  }
 }
 
 /// Which way a cursor goes.

@@ -55,6 +55,13 @@ package protocol InternalCursor {
   mutating func collect(
     into batch: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) throws(StorageError) -> Bool
+  /// Goes back over as many whole keys as come cheaply and behind `floor`, at most `most`, and adds those to `batch` that
+  /// show in `snapshot`. It stands on the oldest entry of a key before and afterwards, of which it has looked at nothing.
+  ///
+  /// - Returns: whether it has moved.
+  mutating func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) throws(StorageError) -> Bool
   /// `collect` of the current entry alone.
   func lookAtOne(into batch: RowBatch, at snapshot: Version) -> Bool
 }
@@ -68,6 +75,12 @@ extension InternalCursor {
     into batch: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) throws(StorageError) -> Bool {
     lookAtOne(into: batch, at: snapshot)
+  }
+
+  package mutating func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) throws(StorageError) -> Bool {
+    false
   }
 
   @inline(__always)

@@ -192,17 +192,10 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
     if unsafe !isForward { try turnForward() }
     if count == 1 { return unsafe try sources[0].collect(into: batch, before: limit, at: snapshot) }
     let source = unsafe heap[0].source
-    if unsafe source != winner {
-      unsafe winner = source
-      unsafe wins = 0
-    }
-    unsafe wins &+= 1
-    // A run costs a search for its end: where sources take turns there is none.
-    guard unsafe wins > 2 else { return unsafe sources[source].lookAtOne(into: batch, at: snapshot) }
+    guard keepsWinning(source) else { return unsafe sources[source].lookAtOne(into: batch, at: snapshot) }
     var end = unsafe limit
     if unsafe heapCount > 1 {
-      let second = unsafe heapCount > 2 && isBefore(heap[2], heap[1]) ? 2 : 1
-      let key = unsafe heap[second].bytes
+      let key = unsafe secondKey
       // The rest of the current key is in another source.
       if unsafe compareKeys(heap[0].bytes, key) == 0 {
         return unsafe sources[source].lookAtOne(into: batch, at: snapshot)
@@ -215,6 +208,43 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
       unsafe heapCount = 0
       throw error
     }
+  }
+
+  /// See `InternalCursor.collectBackward`. The cursor runs backwards already.
+  package func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) throws(StorageError) -> Bool {
+    if count == 1 { return unsafe try sources[0].collectBackward(into: batch, most: most, behind: floor, at: snapshot) }
+    let source = unsafe heap[0].source
+    guard unsafe !isForward, keepsWinning(source) else { return false }
+    let floor = unsafe heapCount > 1 && compareKeys(secondKey, floor) > 0 ? secondKey : floor
+    guard unsafe compareKeys(heap[0].bytes, floor) > 0 else { return false }
+    let hasMoved: Bool
+    do throws(StorageError) {
+      hasMoved = unsafe try sources[source].collectBackward(into: batch, most: most, behind: floor, at: snapshot)
+    } catch {
+      unsafe heapCount = 0
+      throw error
+    }
+    // Also where it has not moved its key may lie elsewhere now.
+    replaceTop()
+    return hasMoved
+  }
+
+  /// A run costs a search for its end: where sources take turns there is none.
+  @inline(__always)
+  private func keepsWinning(_ source: Int) -> Bool {
+    if unsafe source != winner {
+      unsafe winner = source
+      unsafe wins = 0
+    }
+    unsafe wins &+= 1
+    return unsafe wins > 2
+  }
+
+  /// Where the source stands whose turn comes next; there is one.
+  @inline(__always) private var secondKey: UnsafeRawBufferPointer {
+    unsafe heap[heapCount > 2 && isBefore(heap[2], heap[1]) ? 2 : 1].bytes
   }
 
   /// The key of the current entry, also after `collect`.

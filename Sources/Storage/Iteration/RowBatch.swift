@@ -21,8 +21,9 @@ internal import Glibc
   @exclusivity(unchecked) private var limit = 0
   @exclusivity(unchecked) private var capacity = 0
   @exclusivity(unchecked) @usableFromInline var values: UnsafeMutablePointer<UnsafeRawBufferPointer>
-  /// Where each key ends in `keys`.
-  @exclusivity(unchecked) @usableFromInline var keyEnds: UnsafeMutablePointer<Int>
+  /// Where each key lies in `keys`.
+  @exclusivity(unchecked) @usableFromInline var keyPlaces: UnsafeMutablePointer<(start: Int, count: Int)>
+  @exclusivity(unchecked) private var keysEnd = 0
   @exclusivity(unchecked) @usableFromInline var keys: UnsafeMutableRawPointer
   @exclusivity(unchecked) private var keyCapacity = 0
   @exclusivity(unchecked) private var blocks: [UnsafeMutablePointer<CachedBlock>] = unsafe []
@@ -33,14 +34,14 @@ internal import Glibc
 
   package init() {
     unsafe values = .allocate(capacity: 0)
-    unsafe keyEnds = .allocate(capacity: 0)
+    unsafe keyPlaces = .allocate(capacity: 0)
     unsafe keys = .allocate(byteCount: 0, alignment: 16)
   }
 
   deinit {
     releaseBlocks()
     unsafe values.deallocate()
-    unsafe keyEnds.deallocate()
+    unsafe keyPlaces.deallocate()
     unsafe keys.deallocate()
     unsafe copies?.deallocate()
     unsafe largeCopy?.deallocate()
@@ -65,8 +66,7 @@ internal import Glibc
   @inlinable @inline(__always)
   package func key(_ index: Int) -> UnsafeRawBufferPointer {
     precondition(unsafe keepsKeys && index >= 0 && index < count)
-    let start = index == 0 ? 0 : unsafe keyEnds[index &- 1]
-    return unsafe UnsafeRawBufferPointer(start: keys + start, count: keyEnds[index] &- start)
+    return unsafe UnsafeRawBufferPointer(start: keys + keyPlaces[index].start, count: keyPlaces[index].count)
   }
 
   // MARK: Filling
@@ -80,17 +80,27 @@ internal import Glibc
       unsafe capacity = unsafe self.limit
       unsafe values.deallocate()
       unsafe values = unsafe .allocate(capacity: capacity)
-      unsafe keyEnds.deallocate()
-      unsafe keyEnds = unsafe .allocate(capacity: capacity)
+      unsafe keyPlaces.deallocate()
+      unsafe keyPlaces = unsafe .allocate(capacity: capacity)
     }
   }
 
   /// Forgets all rows but the first `count`.
   func truncate(to count: Int) { unsafe self.count = min(count, self.count) }
 
+  /// Turns the rows from `first` on round.
+  func reverse(from first: Int) {
+    var (low, high) = unsafe (first, count &- 1)
+    while low < high {
+      unsafe swap(&values[low], &values[high])
+      if unsafe keepsKeys { unsafe swap(&keyPlaces[low], &keyPlaces[high]) }
+      (low, high) = (low &+ 1, high &- 1)
+    }
+  }
+
   /// Lets go of all rows; the memory stays, for the next use.
   package func clear() {
-    unsafe count = 0
+    unsafe (count, keysEnd) = (0, 0)
     if unsafe !blocks.isEmpty { releaseBlocks() }
     if unsafe copiesEnd > 0 { forgetCopies() }
   }
@@ -104,6 +114,9 @@ internal import Glibc
   @inline(__always)
   var isFull: Bool { unsafe count == limit || blocks.count >= RowBatch.mostBlocks }
 
+  /// How many more rows it takes.
+  var room: Int { unsafe limit &- count }
+
   /// Adds a row; there is room.
   @inline(__always)
   package func add(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
@@ -115,30 +128,37 @@ internal import Glibc
   /// Adds a row whose value is lent for this call alone; there is room for one.
   func addCopy(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
     guard let source = value.baseAddress, value.count > 0 else { return unsafe add(key, value) }
-    let place: UnsafeMutableRawPointer
-    if unsafe copiesEnd + value.count <= RowBatch.copiesSizeBytes {
-      let room = unsafe copies ?? .allocate(byteCount: RowBatch.copiesSizeBytes, alignment: 16)
-      unsafe copies = unsafe room
-      unsafe place = unsafe room + copiesEnd
-      unsafe copiesEnd += value.count
-    } else {
-      unsafe place = .allocate(byteCount: value.count, alignment: 16)
-      unsafe largeCopy = unsafe place
-      // So that `clear` gives it back.
-      unsafe copiesEnd = max(copiesEnd, 1)
-      unsafe limit = unsafe count + 1
+    if let place = unsafe copy(source, count: value.count) {
+      return unsafe add(key, UnsafeRawBufferPointer(start: place, count: value.count))
     }
+    let place = UnsafeMutableRawPointer.allocate(byteCount: value.count, alignment: 16)
+    unsafe largeCopy = unsafe place
+    // So that `clear` gives it back.
+    unsafe copiesEnd = max(copiesEnd, 1)
+    unsafe limit = unsafe count + 1
     unsafe memcpy(place, source, value.count)
     unsafe add(key, UnsafeRawBufferPointer(start: place, count: value.count))
   }
 
+  /// A copy that lasts as long as the rows; nil where it has no room.
+  func copy(_ source: UnsafeRawPointer, count: Int) -> UnsafeRawPointer? {
+    guard unsafe copiesEnd + count <= RowBatch.copiesSizeBytes else { return nil }
+    let memory = unsafe copies ?? .allocate(byteCount: RowBatch.copiesSizeBytes, alignment: 16)
+    unsafe copies = unsafe memory
+    let place = unsafe memory + copiesEnd
+    unsafe copiesEnd += count
+    unsafe memcpy(place, source, count)
+    return UnsafeRawPointer(place)
+  }
+
   @inline(__always)
   private func addKey(_ key: UnsafeRawBufferPointer) {
-    let start = unsafe count == 0 ? 0 : keyEnds[count &- 1]
+    let start = unsafe keysEnd
     let end = start &+ key.count
     if unsafe end > keyCapacity { growKeys(to: end, keeping: start) }
     if let source = key.baseAddress { unsafe memcpy(keys + start, source, key.count) }
-    unsafe keyEnds[count] = end
+    unsafe keyPlaces[count] = (start, key.count)
+    unsafe keysEnd = end
   }
 
   @inline(never)

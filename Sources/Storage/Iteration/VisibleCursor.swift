@@ -320,20 +320,43 @@ package final class VisibleCursor<Base: InternalCursor> {
   /// How many keys `copy` has given.
   @exclusivity(unchecked) private var given = 0
 
-  /// Where keys come backwards, or range deletions must be asked about each, one costs as much in a batch as alone. So the
-  /// first come one by one, which is all that a page of the newest rows takes.
+  /// Where keys come backwards, or range deletions must be asked about each, the first come one by one, which is all that a
+  /// page of the newest rows takes.
   private func copy(into batch: RowBatch) throws(StorageError) {
     defer { unsafe given &+= batch.count }
-    guard unsafe given >= 32 else {
+    guard unsafe given >= 16 else {
       if try next() { unsafe batch.add(key, value) }
       return
     }
+    let most = unsafe min(batch.room, given)
     do throws(StorageError) {
-      while !batch.isFull, unsafe batch.count < given / 4, try next() { unsafe batch.addCopy(key, value) }
+      while !batch.isFull, unsafe batch.count < most {
+        if unsafe !isForward && !hasDeletions && state == .positioned {
+          // A stretch is not begun for a few rows.
+          if unsafe 2 * batch.count > most { return }
+          if unsafe try collectBackward(into: batch, most: most - batch.count) { continue }
+        }
+        guard try next() else { return }
+        unsafe batch.addCopy(key, value)
+      }
     } catch {
       guard unsafe batch.count > 0 else { throw error }
       unsafe failure = error
     }
+  }
+
+  /// False where the next key has to be taken by itself.
+  private func collectBackward(into batch: RowBatch, most: Int) throws(StorageError) -> Bool {
+    guard base.isValid, unsafe stepsLeft > 0 else { return false }
+    unsafe lastKey.assign(base.key)
+    unsafe state = .ended
+    let before = unsafe batch.count
+    try passHidden()
+    let hasMoved = unsafe try base.collectBackward(into: batch, most: most, behind: lower.bytes, at: snapshot)
+    unsafe lastKey.assign(base.key)
+    unsafe state = .positioned
+    if unsafe batch.count > before { unsafe count(shown: batch.count &- before) } else if hasMoved { passLitter() }
+    return hasMoved
   }
 
   private func fill(_ batch: RowBatch, _ settled: inout Int) throws(StorageError) {

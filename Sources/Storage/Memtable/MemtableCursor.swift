@@ -144,9 +144,14 @@ package final class MemtableCursor: InternalCursor {
     previousLeaf()
   }
 
-  private func nextLeaf() {
+  /// To the first key of the next leaf.
+  func leaveLeaf() {
     guard unsafe highFence != 0 else { return invalidate() }
     unsafe seek(notBefore: SeekTarget(MemtableRecord(tree.base, highFence)))
+  }
+
+  private func nextLeaf() {
+    leaveLeaf()
     touchRecords()
   }
 
@@ -188,6 +193,31 @@ package final class MemtableCursor: InternalCursor {
       place &+= 1
       unsafe record = MemtableRecord(tree.base, records[place])
     }
+  }
+
+  package func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) -> Bool {
+    let start = unsafe index
+    var (end, high) = (max(0, start &- most), start)
+    // The last place that stays. Where that is not before the floor, none needs to be compared with it.
+    if unsafe compareKeys(MemtableRecord(tree.base, records[end]).key, floor) < 0 {
+      while end < high {
+        let middle = (end &+ high &+ 1) >> 1
+        if unsafe compareKeys(MemtableRecord(tree.base, records[middle]).key, floor) <= 0 {
+          end = middle
+        } else {
+          high = middle &- 1
+        }
+      }
+    }
+    guard end < start else { return false }
+    for place in stride(from: start, to: end, by: -1) {
+      let shown = unsafe MemtableRecord(tree.base, records[place]).newest(atMost: snapshot, tree.base)
+      if let shown = unsafe shown, unsafe shown.kind == .put { unsafe batch.add(shown.key, shown.value) }
+    }
+    standOnOldest(at: end)
+    return true
   }
 
   /// Loads the head of every record of the leaf: records lie in the order of their arrival, so each is a cache miss, and

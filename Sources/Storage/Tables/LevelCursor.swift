@@ -91,6 +91,17 @@ package final class LevelCursor: InternalCursor {
     return isDecided
   }
 
+  package func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) throws(StorageError) -> Bool {
+    unsafe hasEntry = false
+    // Called on an entry, which is a table's cursor's.
+    let hasMoved = unsafe try cursor.unsafelyUnwrapped.collectBackward(
+      into: batch, most: most, behind: floor, at: snapshot)
+    unsafe hasEntry = true
+    return hasMoved
+  }
+
   /// Makes table `index` the current one, or none.
   private func enter(_ index: Int) throws(StorageError) {
     guard index >= 0, index < run.count else {

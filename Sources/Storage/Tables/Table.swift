@@ -231,6 +231,29 @@ package final class Table: @unchecked Sendable {
     return unsafe try child(leaf, leafEntry, ofRoot: false).handle.offset
   }
 
+  /// Calls `body` with the bounds between data blocks, from the leaf of `key` on, until it returns false; true if it never does.
+  func forEachBlockBound(
+    from key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer) -> Bool
+  ) throws(StorageError) -> Bool {
+    for place in unsafe max(0, root.restartsBefore(key, UInt64.max - 1))..<root.restartCount {
+      let handle = unsafe try child(root, root.entry(at: root.restartOffset(place)), ofRoot: true).handle
+      let pin = try pinned(handle, .leaf, fillsCache: true)
+      defer { extendLifetime(pin) }
+      // A pin that was just taken has its block.
+      let leaf = unsafe try view(pin.block.unsafelyUnwrapped, handle, .leaf)
+      for index in unsafe 0..<leaf.restartCount {
+        let entry = unsafe leaf.entry(at: leaf.restartOffset(index))
+        guard entry.next >= 0, entry.shared == 0 else {
+          throw reader.damage(handle.offset, "index leaf (its entries make no sense)")
+        }
+        guard unsafe body(UnsafeRawBufferPointer(start: leaf.base + entry.keyOffset, count: entry.unshared)) else {
+          return false
+        }
+      }
+    }
+    return true
+  }
+
   /// What the leaf's filter says of a key with this hash.
   @inline(__always)
   private func mayContain(_ hash: UInt64, _ handle: BlockHandle) throws(StorageError) -> Bool {

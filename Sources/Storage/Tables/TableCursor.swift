@@ -113,25 +113,38 @@ package final class TableCursor: @unsafe InternalCursor {
 
   package func previous() throws(StorageError) {
     guard unsafe entryOffset > 0 else { return try enterPreviousBlock() }
-    // The last restart before the entry.
     let end = unsafe entryOffset
-    var low = 0
-    var high = unsafe data.restartCount
-    while low < high {
-      let middle = (low + high) / 2
-      if unsafe data.restartOffset(middle) < end { low = middle + 1 } else { high = middle }
-    }
-    guard low > 0 else { throw dataDamage }
     unsafe keyCount = 0
-    try step(to: unsafe data.restartOffset(low - 1))
+    try step(to: unsafe data.restartOffset(try lastRestart(before: end)))
     while unsafe entry.next < end { try unsafe step(to: entry.next) }
     guard unsafe entry.next == end else { throw dataDamage }
   }
 
+  private func lastRestart(before offset: Int) throws(StorageError) -> Int {
+    var low = 0
+    var high = unsafe data.restartCount
+    while low < high {
+      let middle = (low + high) / 2
+      if unsafe data.restartOffset(middle) < offset { low = middle + 1 } else { high = middle }
+    }
+    guard low > 0 else { throw dataDamage }
+    return low - 1
+  }
+
+  /// Makes any entry of the block the current one.
+  private func stand(at offset: Int) throws(StorageError) {
+    unsafe keyCount = 0
+    try step(to: unsafe data.restartOffset(try lastRestart(before: offset + 1)))
+    while unsafe entryOffset < offset { try unsafe step(to: entry.next) }
+    guard unsafe entryOffset == offset else { throw dataDamage }
+  }
+
   /// Makes the entry at `offset` the current one; the key so far is the one before it (or of no length, at a restart).
   @inline(__always)
-  private func step(to offset: Int) throws(StorageError) {
-    let found = unsafe data.entry(at: offset)
+  private func step(to offset: Int) throws(StorageError) { try take(unsafe data.entry(at: offset), at: offset) }
+
+  @inline(__always)
+  private func take(_ found: BlockEntry, at offset: Int) throws(StorageError) {
     let count = found.shared &+ found.unshared
     guard found.next >= 0, unsafe found.shared <= keyCount else { throw dataDamage }
     if unsafe count > keyCapacity { growKey(to: count, keeping: found.shared) }
@@ -217,11 +230,7 @@ package final class TableCursor: @unsafe InternalCursor {
       guard found.next >= 0, found.shared <= count else { throw dataDamage }
       let length = found.shared &+ found.unshared
       let source = unsafe data.base + found.keyOffset
-      // Entries share all that they can, but for restarts.
-      let isSameKey =
-        unsafe length == count
-        && (found.unshared == 0 || (found.shared == 0 && memcmp(source, keyBytes, length) == 0))
-      if !isSameKey {
+      if unsafe !repeatsKey(found, at: source, count: count) {
         isDecided = false
         if unsafe length > keyCapacity { growKey(to: length, keeping: found.shared) }
         let target = unsafe keyBytes + found.shared
@@ -243,6 +252,60 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe keyCount = count
     return isDecided
   }
+
+  /// Whether an entry has the key before it, of `count` bytes. Entries share all that they can, but for restarts.
+  @inline(__always)
+  private func repeatsKey(_ found: BlockEntry, at source: UnsafeRawPointer, count: Int) -> Bool {
+    unsafe found.shared &+ found.unshared == count
+      && (found.unshared == 0 || (found.shared == 0 && memcmp(source, keyBytes, count) == 0))
+  }
+
+  /// Entries can only be decoded forward: a stretch that ends with the current one is read so, and its rows are turned round.
+  /// The stretch's first key stays, for newer entries of it may lie before. Values are copied, all at once: a cursor that then
+  /// goes back over many deleted keys would else have the batch keep all their blocks.
+  package func collectBackward(
+    into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
+  ) throws(StorageError) -> Bool {
+    let (origin, end, kept) = unsafe (entryOffset, entry.next, batch.count)
+    let intervals = max(1, most / Self.mostInInterval)
+    let earliest = unsafe data.restartOffset(max(0, try lastRestart(before: end) + 1 - intervals))
+    let atFloor = unsafe data.firstOffset(notBefore: floor)
+    guard atFloor >= 0, earliest >= 0 else { throw dataDamage }
+    let start = max(earliest, atFloor)
+    guard start < origin, let copy = unsafe batch.copy(data.base + start, count: end - start) else { return false }
+    try stand(at: start)
+    var (stop, isDecided, keys) = (origin, true, 0)
+    do throws(StorageError) {
+      while unsafe entry.next < end {
+        let found = unsafe data.entry(at: entry.next)
+        guard found.next >= 0, found.next <= end else { throw dataDamage }
+        if unsafe !repeatsKey(found, at: data.base + found.keyOffset, count: keyCount) {
+          if keys == 0 { stop = unsafe entryOffset }
+          (isDecided, keys) = (false, keys &+ 1)
+        }
+        guard keys <= most else {
+          batch.truncate(to: kept)
+          stop = origin
+          break
+        }
+        try unsafe take(found, at: entry.next)
+        guard !isDecided, found.version <= snapshot.rawValue else { continue }
+        isDecided = true
+        guard !found.isDelete else { continue }
+        unsafe batch.add(
+          key, UnsafeRawBufferPointer(start: copy + (found.valueOffset &- start), count: found.valueLength))
+      }
+      try stand(at: stop)
+    } catch {
+      batch.truncate(to: kept)
+      throw error
+    }
+    batch.reverse(from: kept)
+    return stop != origin
+  }
+
+  /// The entries from one restart to the next in the tables of any release. With more, going back is only slower.
+  private static let mostInInterval = 16
 
   // MARK: Blocks
 

@@ -304,11 +304,16 @@ enum ArrayLibrary {
   static func contains(_ a: Value, _ b: Value) throws(SQLError) -> Bool {
     let (x, y) = (try ArrayView(a.bytes), try ArrayView(b.bytes))
     guard let order = ValueOrder(x.element) else { return false }
-    let all = try x.values
     var meter = StopMeter()
-    for item in try y.values {
-      try meter.spend(4 * all.count)
-      if item.isNull || !all.contains(where: { !$0.isNull && order.equal($0, item) }) { return false }
+    sought: for place in 0..<y.count {
+      let item = try y.value(place)
+      if item.isNull { return false }
+      try meter.spend(4 * x.count)
+      for other in 0..<x.count {
+        let value = try x.value(other)
+        if !value.isNull, order.equal(value, item) { continue sought }
+      }
+      return false
     }
     return true
   }

@@ -122,11 +122,14 @@ package struct ShapeSearch: Sendable {
     var shift = max(0, 60 - max(right - left, top - bottom).leadingZeroBitCount)
     while (right >> shift - left >> shift + 1) * (top >> shift - bottom >> shift + 1) > Self.mostSquares { shift += 1 }
     var squares: [UInt128] = []
+    squares.reserveCapacity(Int(Self.mostSquares))
     for column in left >> shift...right >> shift {
       for row in bottom >> shift...top >> shift { squares.append(ShapeItems.woven(column << shift, row << shift)) }
     }
     var runs: [(first: UInt128, last: UInt128)] = []
-    for first in squares.sorted() {
+    runs.reserveCapacity(squares.count)
+    squares.sort()
+    for first in squares {
       let last = first | (1 << (2 * shift) - 1)
       if let before = runs.last, before.last + 1 == first {
         runs[runs.count - 1].last = last
@@ -135,10 +138,9 @@ package struct ShapeSearch: Sendable {
       }
     }
     area.intervals = runs.map {
-      (
-        ShapeItems.item(level, max($0.first, area.low), behind: prefix),
-        ShapeItems.item(level, min($0.last, area.high), behind: prefix) + [KeyCodec.afterAll]
-      )
+      var last = ShapeItems.item(level, min($0.last, area.high), behind: prefix)
+      last.append(KeyCodec.afterAll)
+      return (ShapeItems.item(level, max($0.first, area.low), behind: prefix), last)
     }
     return area
   }

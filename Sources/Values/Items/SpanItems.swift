@@ -35,7 +35,11 @@ enum SpanItems {
   }
 
   private static func item(_ level: Int, _ place: UInt64) -> [UInt8] {
-    [UInt8(1 + level)] + (0..<8).map { UInt8(truncatingIfNeeded: place >> UInt64(56 - 8 * $0)) }
+    var item: [UInt8] = []
+    item.reserveCapacity(10)
+    item.append(UInt8(1 + level))
+    for index in 0..<8 { item.append(UInt8(truncatingIfNeeded: place >> UInt64(56 - 8 * index))) }
+    return item
   }
   private static func place(_ end: Int64) -> UInt64 { UInt64(bitPattern: end) ^ 1 << 63 }
 
@@ -62,7 +66,9 @@ enum SpanItems {
     .ranges(
       levels.map { level in
         let reach = UInt64.max >> UInt64(64 - 2 * level)
-        return (item(level, place(lower) - min(reach, place(lower))), item(level, place(upper)) + [KeyCodec.afterAll])
+        var last = item(level, place(upper))
+        last.append(KeyCodec.afterAll)
+        return (item(level, place(lower) - min(reach, place(lower))), last)
       })
   }
 }

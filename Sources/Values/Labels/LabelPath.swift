@@ -22,6 +22,7 @@ package struct LabelPath {
   init(_ value: Value) {
     text = value.bytes
     var places: [Range<Int>] = []
+    places.reserveCapacity(8)
     var start = 0
     while start < text.count {
       let end = text.firstIndex(of: LabelPath.dot, from: start) ?? text.count

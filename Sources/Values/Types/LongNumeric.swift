@@ -37,11 +37,17 @@ internal import Syntax
       return
     }
     guard value.mantissa != 0 else { return nil }
+    unsafe self.init(small: value, at: LongNumeric.room(LongNumeric.smallDigits, arena))
+  }
+
+  /// 19 decimals, and zeros behind them.
+  private static let smallDigits = 6
+
+  /// A finite small numeric that is not zero, with its digits from `start` on.
+  private init(small value: Value, at start: UnsafeMutableRawPointer) {
     let fraction = (value.displayScale + 3) / 4
     let power = UInt64(NumericVariable.smallPowers[fraction * 4 - value.displayScale])
-    // Six digits: 19 decimals, and zeros behind them.
-    var (first, end) = (6, 6)
-    let start = unsafe LongNumeric.room(end, arena)
+    var (first, end) = (LongNumeric.smallDigits, LongNumeric.smallDigits)
     var rest = value.mantissa.magnitude
     var digit = rest % (10_000 / power) * power
     rest /= 10_000 / power
@@ -226,5 +232,14 @@ internal import Syntax
     if isNegative != other.isNegative { return isNegative ? -1 : 1 }
     let order = compareMagnitude(other)
     return isNegative ? -order : order
+  }
+
+  /// The same with a finite small numeric.
+  func compare(small value: Value) -> Int {
+    guard value.mantissa != 0 else { return isNegative ? -1 : 1 }
+    return unsafe withUnsafeTemporaryAllocation(byteCount: 8 + 2 * LongNumeric.smallDigits, alignment: 8) { room in
+      // It has bytes, and so an address.
+      unsafe compare(LongNumeric(small: value, at: room.baseAddress.unsafelyUnwrapped + 8))
+    }
   }
 }

@@ -289,7 +289,12 @@ package enum Numeric {
       let (x, y) = (rank(a), rank(b))
       return x < y ? -1 : (x == y ? 0 : 1)
     }
-    if let x = LongNumeric(a), let y = LongNumeric(b) { return x.compare(y) }
+    switch (LongNumeric(a), LongNumeric(b)) {
+    case (let x?, let y?): return x.compare(y)
+    case (let x?, nil) where b.isFiniteSmallNumeric: return x.compare(small: b)
+    case (nil, let y?) where a.isFiniteSmallNumeric: return -y.compare(small: a)
+    default: break
+    }
     return NumericVariable.compare(NumericVariable(a), NumericVariable(b))
   }
 

@@ -159,7 +159,7 @@ final class EngineDriver {
 
   /// Many rows at a time, after some one by one or after a seek; each batch is looked at when it is whole.
   private func compareBatches(_ expected: [VersionedModel.Entry], _ range: KeyRange, at snapshot: Version) throws {
-    let direction: Direction = random.oneIn(5) ? .reverse : .forward
+    let direction: Direction = random.oneIn(3) ? .reverse : .forward
     let cursor = try engine.makeCursor(range, at: snapshot, direction: direction)
     var left = direction == .forward ? expected[...] : expected.reversed()[...]
     if random.oneIn(3) {

@@ -77,7 +77,7 @@ import Testing
       while true {
         do {
           if isBatched {
-            try cursor.next(into: batch, atMost: 7, withKeys: true)
+            try cursor.next(into: batch, atMost: found.count % 2 == 0 ? 7 : 64, withKeys: true)
             guard batch.count > 0 else { return found }
             for row in 0..<batch.count {
               found.append(.init(key: Array(batch.key(row)), value: Array(batch.value(row)), version: .zero))
