@@ -115,7 +115,8 @@ extension Binder {
     case .scan, .oneRow: return lateral
     case .filter(let input, let condition):
       guard let changed = addRechecks(input, bases, lateral: lateral, to: &steps) else { return nil }
-      steps.append(.test(condition))
+      // A row that was sampled stays so.
+      if RowSampling.blockPercent(of: condition) == nil { steps.append(.test(condition)) }
       return changed
     case .project(let input, let items):
       guard let changed = addRechecks(input, bases, lateral: lateral, to: &steps) else { return nil }

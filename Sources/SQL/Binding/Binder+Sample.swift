@@ -47,6 +47,12 @@ enum RowSampling {
   static let rows = fresh("table_sample")
   static let blocks = fresh("block_sample")
 
+  /// The percentage, if the condition is that of SYSTEM without a seed.
+  static func blockPercent(of condition: TypedExpression) -> TypedExpression? {
+    guard case .call(let function, let arguments) = condition.node, function === blocks else { return nil }
+    return arguments[1]
+  }
+
   private static func fresh(_ name: String) -> ScalarFunction {
     ScalarFunction(name, [.bytea, .float4], returns: .bool, .stable, strict: false) { (a, c) throws(SQLError) in
       Value(isChosen(a[0].bytes, try chance(a[1]), try ExecutionState.of(c).sampleSeed))

@@ -27,15 +27,13 @@ final class BlockSampleSource: EvaluatingSource {
   static func make(_ builder: SourceBuilder, _ input: PlanNode, _ condition: TypedExpression) throws(SQLError)
     -> RowSource?
   {
-    guard case .call(let function, let arguments) = condition.node, function === RowSampling.blocks,
-      let storages = wholeTables(input)
-    else { return nil }
+    guard let percent = RowSampling.blockPercent(of: condition), let storages = wholeTables(input) else { return nil }
     var builder = builder
     let sample = BlockSample()
     builder.sample = sample
     let scans = try builder.build(input)
     let filter = try FilterSource(builder.state, scans, condition)
-    return try BlockSampleSource(builder.state, storages, arguments[1], sample, scans: scans, filter: filter)
+    return try BlockSampleSource(builder.state, storages, percent, sample, scans: scans, filter: filter)
   }
 
   private static func wholeTables(_ node: PlanNode) -> [ObjectID]? {

@@ -60,10 +60,15 @@ final class PartitionPruner {
     // No range takes a null.
     if map.strategy == .range, isNullAsked { return map.fallback.map { [$0] } ?? [] }
     let prefix = KeySpace.prefixLength
-    return map.places(
-      meeting: try bounds.ranges(frame, &context).map {
-        (lower: Array($0.lower.dropFirst(prefix)), upper: Array(($0.upper ?? []).dropFirst(prefix)))
-      })
+    let intervals = try bounds.ranges(frame, &context).map {
+      (lower: Array($0.lower.dropFirst(prefix)), upper: Array(($0.upper ?? []).dropFirst(prefix)))
+    }
+    var places = map.places(meeting: intervals)
+    // A column that nothing is said of may be null, and the row with it lies in no range.
+    let path = pruning.path
+    let said = path.equal.count + (path.lower != nil || path.upper != nil ? 1 : 0)
+    if said < map.columns.count, !intervals.isEmpty, let fallback = map.fallback { places.insert(fallback) }
+    return places
   }
 
   private func hashed(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Set<Int> {

@@ -141,7 +141,8 @@ enum KeyConditions {
       case .or(let arms) where !isArm:
         var known: [[KeyCondition]] = []
         for arm in arms where known.last?.isEmpty != true {
-          known.append(find(arm.conjuncts.map(\.withoutRelabelledOperands), own: own, isArm: true, slots: slots))
+          let conjuncts = unguarded(arm, own: own, slots: slots)
+          known.append(find(conjuncts.map(\.withoutRelabelledOperands), own: own, isArm: true, slots: slots))
         }
         found += common(known, conjunct: index, areSingle: arms.allSatisfy { $0.conjuncts.count == 1 })
       case .call(let function, let operands) where operands.count == 2 && operands.contains(where: \.isRange):
@@ -224,6 +225,15 @@ enum KeyConditions {
       }
     }
     return found
+  }
+
+  /// The conjuncts of an OR's arm whose values may be computed before any row is read. Where one says nothing of the row, it may
+  /// be there to keep the others from failing: `$1 ~ '^\d+$' AND id = $1::int`.
+  static func unguarded(_ arm: TypedExpression, own: SlotSet, slots: (TypedExpression) -> SlotSet) -> [TypedExpression]
+  {
+    let conjuncts = arm.conjuncts
+    guard conjuncts.contains(where: { slots($0).isDisjoint(with: own) }) else { return conjuncts }
+    return conjuncts.filter { conjunct in !conjunct.contains { !$0.isLeakproofStep } }
   }
 
   /// What the subject equals in each arm, constants once; nil if an arm does not say.

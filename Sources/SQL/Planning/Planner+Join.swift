@@ -196,11 +196,9 @@ extension Planner {
     guard !used.isDisjoint(with: relation), !used.isSubset(of: relation) else { return nil }
     var parts: [TypedExpression] = []
     for arm in arms {
-      let own = arm.conjuncts.filter { part in
-        let slots = slots(part)
-        return !slots.isEmpty && slots.isSubset(of: relation)
-      }
-      guard let part = TypedExpression.conjunction(own) else { return nil }
+      // With what reads no row, which may keep the rest from failing.
+      let own = arm.conjuncts.filter { slots($0).isSubset(of: relation) }
+      guard own.contains(where: { !slots($0).isEmpty }), let part = TypedExpression.conjunction(own) else { return nil }
       parts.append(part)
     }
     return TypedExpression(.or(parts), .bool)

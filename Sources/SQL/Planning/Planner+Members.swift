@@ -141,7 +141,9 @@ extension Planner {
     of condition: TypedExpression, _ scan: TableScan, _ table: TableDescriptor, _ map: PartitionMap
   ) -> PartitionPruning? {
     guard case .or(let parts) = condition.node else { return nil }
-    let all = parts.compactMap { pruning($0.conjuncts, scan, table, map) }
+    let all = parts.compactMap { part in
+      pruning(KeyConditions.unguarded(part, own: scan.slots) { self.slots($0) }, scan, table, map)
+    }
     guard all.count == parts.count, !all.allSatisfy({ isConstant($0.path) }), var first = all.first else { return nil }
     first.alternatives = Array(all.dropFirst())
     first.isInitial = all.allSatisfy(\.isInitial)

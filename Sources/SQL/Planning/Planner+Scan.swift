@@ -27,7 +27,10 @@ extension Planner {
         let node = self.scan(
           scan, needed: needed, filters: rest + arms[arm].conjuncts + others, wanted: [], limit: nil)
         guard node.hasBounds else { continue conditions }
-        nodes.append(node)
+        // What says nothing of the row may be there to keep the bounds from failing.
+        let guards = TypedExpression.conjunction(arms[arm].conjuncts.filter { slots($0).isDisjoint(with: scan.slots) })
+        nodes.append(
+          guards.map { PlanNode(.gate(node, $0), rows: node.rows, startup: node.startup, cost: node.cost) } ?? node)
       }
       return PlanNode(
         .append(nodes.map { ($0, []) }, slots: []), rows: nodes.reduce(0) { $0 + $1.rows },

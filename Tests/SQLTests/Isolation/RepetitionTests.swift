@@ -61,6 +61,18 @@ import Transactions
     stage.close()
   }
 
+  /// At read committed rows that changed before they were locked are tested again, but not sampled again.
+  @Test func sampledRowsStaySo() throws {
+    let stage = try Stage("read committed")
+    stage.say("B", "INSERT INTO t SELECT i, i FROM generate_series(4, 12000) AS i", "INSERT 0 11997")
+    stage.say("B", "BEGIN", "BEGIN")
+    stage.say("B", "UPDATE t SET v = 0", "UPDATE 12000")
+    stage.say(
+      "A", "SELECT count(*) > 4000, max(v) FROM (SELECT v FROM t TABLESAMPLE SYSTEM (50) FOR UPDATE) s", "waits")
+    stage.say("B", "COMMIT", "COMMIT", "t | 0")
+    stage.close()
+  }
+
   /// A transaction of one statement remembers no reads at repeatable read, and its statement is repeated all the same.
   @Test(arguments: levels) func aStatementThatIsATransaction(_ level: String) throws {
     let stage = try Stage(level)
