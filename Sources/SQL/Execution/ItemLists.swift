@@ -22,7 +22,6 @@ final class ItemLists {
   /// For lists, and for looks that do not count as read. They go on from one search to the next.
   private var reader = ScanCursor()
   private var looker = ScanCursor()
-  private var rowKey = ByteBuffer(capacity: 64)
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ transaction: Transaction) {
     (self.state, self.transaction) = (state, transaction)
@@ -156,10 +155,11 @@ final class ItemLists {
     for place in 0..<count {
       let key = unsafe Bytes(batch.key(place))
       if area?.holds(key) == false { continue }
-      if index != table {
-        try IndexEntry.rowKey(unsafe Bytes(batch.value(place)), key: key, table: table, into: &rowKey)
+      guard index != table else {
+        rows.append(keys.copy(key))
+        continue
       }
-      rows.append(keys.copy(index == table ? key : rowKey.bytes))
+      rows.append(try IndexEntry.rowKey(unsafe Bytes(batch.value(place)), key: key, table: table, in: keys))
     }
     if count > 0 { cursor.taken = count }
     return count > 0

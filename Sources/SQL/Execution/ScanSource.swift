@@ -544,4 +544,15 @@ enum IndexEntry {
     buffer.append(big: table.rawValue)
     buffer.append(part)
   }
+
+  /// The same, to be kept.
+  @inline(__always)
+  static func rowKey(_ entry: Bytes, key: Bytes, table: ObjectID, in arena: Arena) throws(SQLError) -> Bytes {
+    let part = try rowKeyPart(entry, key: key)
+    let start = unsafe arena.allocate(KeySpace.prefixLength + part.count)
+    unsafe start.storeBytes(of: KeySpace.relation, as: UInt8.self)
+    unsafe start.storeBytes(of: table.rawValue.bigEndian, toByteOffset: 1, as: UInt32.self)
+    unsafe (start + KeySpace.prefixLength).copyMemory(from: part.start, byteCount: part.count)
+    return unsafe Bytes(start: start, count: KeySpace.prefixLength + part.count)
+  }
 }

@@ -82,6 +82,12 @@ package final class TableCursor: @unsafe InternalCursor {
   }
 
   package func seek(_ key: UnsafeRawBufferPointer, _ version: Version) throws(StorageError) {
+    // Searches of one index for keys side by side mostly end in the block at hand.
+    if unsafe isValid && dataPin.block != nil && compareKeys(key, dataBound) < 0,
+      case let before = unsafe data.restartsBefore(key, version.rawValue), before > 0
+    {
+      return unsafe try seekInBlock(key, version.rawValue, restartsBefore: before)
+    }
     unsafe isValid = false
     unsafe rootIndex = unsafe table.root.restartsBefore(key, version.rawValue)
     guard unsafe rootIndex >= 0 else { throw rootDamage }
@@ -94,7 +100,7 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe leafIndex = unsafe leaf.restartsBefore(key, version.rawValue)
     guard unsafe leafIndex >= 0 else { throw leafDamage }
     guard unsafe leafIndex < leaf.restartCount, try loadData(isNext: false) else { return try enterNextBlock() }
-    unsafe try seekInBlock(key, version.rawValue)
+    unsafe try seekInBlock(key, version.rawValue, restartsBefore: data.restartsBefore(key, version.rawValue))
   }
 
   package func seekBefore(_ key: UnsafeRawBufferPointer) throws(StorageError) {
@@ -173,8 +179,9 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe keyCapacity = capacity
   }
 
-  private func seekInBlock(_ key: UnsafeRawBufferPointer, _ version: UInt64) throws(StorageError) {
-    let before = unsafe data.restartsBefore(key, version)
+  private func seekInBlock(_ key: UnsafeRawBufferPointer, _ version: UInt64, restartsBefore before: Int)
+    throws(StorageError)
+  {
     guard before >= 0 else { throw dataDamage }
     unsafe keyCount = 0
     try step(to: before == 0 ? 0 : unsafe data.restartOffset(before - 1))
