@@ -25,6 +25,8 @@ import Testing
       let deletes = version > 1 && random.oneIn(4)
       var (state, writes) = (states[version - 1], [VersionedModel.Write]())
       for number in stride(from: start, to: end, by: version > 1 && random.oneIn(4) ? 7 : 1) {
+        // Some stretches are in the memtable alone.
+        if version <= 36, number % 64 < 20 { continue }
         let size = random.oneIn(400) ? 40_000 : random.below(12)
         state[number] = deletes ? nil : [UInt8](repeating: UInt8(version), count: size)
         writes.append(state[number].map { .put(Self.key(number), $0) } ?? .delete(Self.key(number)))
