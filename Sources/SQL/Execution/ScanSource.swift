@@ -375,7 +375,7 @@ final class IndexScanSource: TableSource {
     func columns(_ keys: [IndexKey]) -> [(column: KeyColumn, slot: FrameSlot?)] {
       keys.map { key in
         let column = KeyColumn(key.type, descending: key.descending, nullsFirst: key.nullsFirst)
-        guard let number = key.column, wanted.contains(number - 1), column.isDecodable,
+        guard let number = key.column, wanted.contains(number - 1), column.isComparable,
           taken.insert(number - 1).inserted
         else { return (column, nil) }
         return (column, plan.scan.base + number - 1)

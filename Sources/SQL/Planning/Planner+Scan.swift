@@ -172,7 +172,7 @@ extension Planner {
       scan.guards.isEmpty
     else { return false }
     return !condition.contains { !$0.isLeakproofStep }
-      && isCovered(slots(condition).intersection(SlotSet(scan.columnSlots)), index, scan)
+      && isCovered([], condition, index, scan)
   }
 
   private func places(_ slots: SlotSet, _ scan: TableScan) -> [Int] {
@@ -204,8 +204,7 @@ extension Planner {
     rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
     let filter = TypedExpression.conjunction(rest)
     if let index {
-      let all = needed.union(filter.map { slots($0) } ?? []).intersection(own)
-      path.isIndexOnly = scan.keySlot == nil && isCovered(all, index, scan)
+      path.isIndexOnly = scan.keySlot == nil && isCovered(needed, filter, index, scan)
     }
     let fraction =
       path.isPoint
@@ -324,12 +323,30 @@ extension Planner {
       by: scan.base)
   }
 
-  /// Whether an index's entry holds all of `slots`: its own columns and the row's key, where keys can be decoded.
-  private func isCovered(_ slots: SlotSet, _ index: IndexDescriptor, _ scan: TableScan) -> Bool {
-    slots.allSatisfy { slot in
-      func holds(_ key: IndexKey) -> Bool { key.column == slot - scan.base + 1 && KeyColumn(key.type).isDecodable }
-      return index.keys.contains(where: holds) || scan.table.primaryIndex?.keys.contains(where: holds) == true
+  /// Whether an index's entry, which has its own columns and the row's key, is enough for what is `needed` and for a condition.
+  private func isCovered(
+    _ needed: SlotSet, _ condition: TypedExpression?, _ index: IndexDescriptor, _ scan: TableScan
+  ) -> Bool {
+    var inexact: SlotSet = []
+    let read = needed.union(condition.map { slots($0) } ?? []).intersection(SlotSet(scan.columnSlots))
+    for slot in read {
+      func holds(_ key: IndexKey) -> Bool { key.column == slot - scan.base + 1 }
+      guard let key = index.keys.first(where: holds) ?? scan.table.primaryIndex?.keys.first(where: holds) else {
+        return false
+      }
+      let column = KeyColumn(key.type)
+      if column.isDecodable { continue }
+      guard column.isComparable, !needed.contains(slot) else { return false }
+      inexact.insert(slot)
     }
+    guard !inexact.isEmpty, let condition else { return true }
+    let others = condition.rewritten { node in
+      guard node.comparison != nil, case .call(let function, let operands) = node.node else { return node }
+      var rest = node
+      rest.node = .call(function, operands.filter { $0.columnSlot == nil })
+      return rest
+    }
+    return slots(others).isDisjoint(with: inexact)
   }
 }
 

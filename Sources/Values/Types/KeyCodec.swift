@@ -72,6 +72,11 @@ package struct KeyColumn: Sendable, Hashable {
     default: return true
     }
   }
+
+  /// Whether what it restores at least compares as the value does: all but the sign of a zero, or zeros at the end.
+  package var isComparable: Bool {
+    type.storage == .float32 || type.storage == .float64 || type.storage == .numeric || isDecodable
+  }
 }
 
 package enum KeyCodec {
