@@ -70,11 +70,11 @@ extension Planner {
     let keys = KeyConditions.find(conditions.map(\.withoutRelabelledOperands), own: own) { self.slots($0) }
     let total = rows(scan.table)
     var paths: [Candidate] = []
-    if let whole = path(scan, nil, conditions, keys, needed, own) { paths.append(whole) }
+    if let whole = path(scan, nil, conditions, keys, needed) { paths.append(whole) }
     let indexes = scan.table.secondaryIndexes
     for place in indexes.indices
     where mayHelp(indexes[place], scan, keys, wanted.first) || rareValues(of: indexes[place], scan, conditions) != nil {
-      if let found = path(scan, indexes[place], conditions, keys, needed, own) { paths.append(found) }
+      if let found = path(scan, indexes[place], conditions, keys, needed) { paths.append(found) }
     }
     for index in scan.table.indexes where index.hasItems || index.beginsNested {
       if let found = itemPath(scan, index, conditions, own) {
@@ -185,7 +185,7 @@ extension Planner {
   /// What `index` (nil: the table itself) can do for the conditions; nil if it cannot be used at all.
   private func path(
     _ scan: TableScan, _ index: IndexDescriptor?, _ conditions: [TypedExpression], _ keys: [KeyCondition],
-    _ needed: SlotSet, _ own: SlotSet
+    _ needed: SlotSet
   ) -> Candidate? {
     let table = scan.table
     guard let predicate = impliedParts(of: index, scan, conditions) else { return nil }
