@@ -1,4 +1,5 @@
 internal import Platform
+internal import Storage
 internal import Syntax
 internal import Values
 
@@ -40,10 +41,7 @@ struct RowOrder {
   /// The places of keys in their order, which all begin with the same `common` bytes.
   static func sorted(keys: [Bytes], common: Int) throws(SQLError) -> [Int32] {
     func number(_ key: Bytes, _ start: Int) -> UInt64 {
-      if start + 8 <= key.count { return key.load(start, as: UInt64.self).byteSwapped }
-      var number: UInt64 = 0
-      for place in start..<max(start, key.count) { number |= UInt64(key[place]) << UInt64(56 - 8 * (place - start)) }
-      return number
+      unsafe keyHead(key.dropFirst(min(start, key.count)).buffer)
     }
     var order = RowOrder()
     order.entries.reserveCapacity(keys.count)

@@ -115,7 +115,6 @@ struct ScanCursor {
   private var idle: TransactionCursor?
 
   /// All its ranges are read in one direction, and all or none are remembered.
-  @discardableResult
   mutating func open(
     _ range: KeyRange, _ transaction: Transaction, reverse: Bool, isRemembered: Bool = true
   ) throws(TransactionError) -> TransactionCursor {
