@@ -14,9 +14,26 @@ let isForTests = Context.environment["SYNOD_MUTANTS"]?.isEmpty == false
 let accessChecks: [SwiftSetting] =
   isForTests ? [] : [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
+/// Counts of branches, by which the compiler inlines and lays out code (`bench/train`): also that of the tests, as it ships.
+let profile: [SwiftSetting] =
+  Context.environment["SYNOD_WITHOUT_PROFILE"]?.isEmpty == false
+  ? []
+  : [
+    .unsafeFlags(
+      [
+        "-Xfrontend", "-ir-profile-use=\(Context.packageDirectory)/bench/profile/synod.profdata",
+        // Private functions are known by their file's name, wherever it is built.
+        "-Xllvm", "-static-func-full-module-prefix=false",
+        // A function that has changed since it was counted is compiled without counts.
+        "-Xllvm", "-no-pgo-warn-mismatch",
+        // What was rare there may be all that somebody does: it is not compiled for size.
+        "-Xllvm", "-pgso=false",
+      ], .when(platforms: [.linux], configuration: .release))
+  ]
+
 /// Every module of ours: warnings are errors, and each unsafe place says so.
 let strict: [SwiftSetting] =
-  accessChecks + [
+  accessChecks + profile + [
     .strictMemorySafety(),
     .treatAllWarnings(as: .error),
     .enableUpcomingFeature("ExistentialAny"),

@@ -44,15 +44,15 @@ def install(here):
             subprocess.run(sudo + ["rm", "-f", policy], check=True)
 
 
-def build(here):
+def build(here, folder=".build", flags=(), environment=None):
     """Builds synod in release mode and returns the executable's path."""
     root = os.path.dirname(here)
     subprocess.run([os.path.join(root, "tools", "setup")], check=True)
     without_mutants = {name: value for name, value in os.environ.items() if name != "SYNOD_MUTANTS"}
     subprocess.run(
-        ["swift", "build", "-c", "release", "--product", "synod"], cwd=root, env=without_mutants, check=True,
-        stdout=sys.stderr)
-    return os.path.join(root, ".build", "release", "synod")
+        ["swift", "build", "-c", "release", "--product", "synod", "--scratch-path", folder, *flags], cwd=root,
+        env=without_mutants | (environment or {}), check=True, stdout=sys.stderr)
+    return os.path.join(root, folder, "release", "synod")
 
 
 def free_port():
