@@ -14,9 +14,10 @@ let isForTests = Context.environment["SYNOD_MUTANTS"]?.isEmpty == false
 let accessChecks: [SwiftSetting] =
   isForTests ? [] : [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
-/// Counts of branches, by which the compiler inlines and lays out code (`bench/train`): also that of the tests, as it ships.
+/// Counts of branches, by which the compiler inlines and lays out code (`bench/train`). The tests are built with them too, since
+/// they are to see the code that ships. The compiler ends the path of the counts at a comma: such a checkout does without.
 let profile: [SwiftSetting] =
-  Context.environment["SYNOD_WITHOUT_PROFILE"]?.isEmpty == false
+  Context.environment["SYNOD_WITHOUT_PROFILE"]?.isEmpty == false || Context.packageDirectory.contains(",")
   ? []
   : [
     .unsafeFlags(
