@@ -217,7 +217,9 @@ package struct PlannedModification: Sendable {
   /// What is saved of each row then.
   package var saved: [FrameSlot]
   /// Whether subqueries run between its writes: in SET, ON CONFLICT and RETURNING.
-  package var asksMeanwhile: Bool {
+  package var asksMeanwhile: Bool { lateExpressions.contains(where: \.hasSubplan) }
+  /// What is computed between its writes.
+  var lateExpressions: [TypedExpression] {
     var late = bound.returning.map(\.expression)
     switch bound.kind {
     case .update(let update): late += update.assignments.map(\.value)
@@ -227,7 +229,7 @@ package struct PlannedModification: Sendable {
     case .merge(let merge): late += merge.expressions
     case .delete: break
     }
-    return late.contains(where: \.hasSubplan)
+    return late
   }
   /// The columns of the old row that are needed, by place (UPDATE and DELETE).
   package var rowPlaces: [Int]

@@ -38,6 +38,7 @@ struct PlanPrinter {
 
   mutating func lines() -> [String] {
     output = []
+    noteSubqueries(plan.columns.map(\.expression))
     // Subqueries and common tables are made before the main plan.
     switch plan.body {
     case .query(let node): emit(node, 0, "")
@@ -47,11 +48,18 @@ struct PlanPrinter {
       output.append("  CTE \(common.name)")
       heading = "CTE \(common.name)"
       switch common.body {
-      case .query(let node, _): emit(node, 2, "->  ")
+      case .query(let node, let columns):
+        noteSubqueries(columns)
+        emit(node, 2, "->  ")
       case .modification(let modification): emit(modification, 2)
       }
     }
-    for (index, subquery) in plan.subqueries.enumerated() where printedSubqueries.contains(index) {
+    var printed: Set<Int> = []
+    // Those within a subquery have smaller numbers, and become known with it.
+    while let index = usedSubqueries.subtracting(printed).min() {
+      let subquery = plan.subqueries[index]
+      printed.insert(index)
+      noteSubqueries(subquery.columns)
       heading = "\(subquery.isConstant ? "InitPlan" : "SubPlan") \(index + 1)"
       output.append("  \(heading!)")
       emit(subquery.plan, 2, "->  ")
@@ -63,7 +71,15 @@ struct PlanPrinter {
     }
     return output
   }
-  private var printedSubqueries: Set<Int> = []
+  /// Not all that were bound are run: some have become joins, and some are columns that nobody reads.
+  private var usedSubqueries: Set<Int> = []
+
+  private mutating func noteSubqueries(_ expressions: [TypedExpression]) {
+    for expression in expressions {
+      if case .subplan(let id, _) = expression.node { usedSubqueries.insert(id) }
+      noteSubqueries(expression.children)
+    }
+  }
 
   /// Whether a common table is computed apart: someone reads it as one.
   private func isKept(_ index: Int) -> Bool {
@@ -92,6 +108,7 @@ struct PlanPrinter {
       case .delete: "Delete"
       case .merge: "Merge"
       }
+    noteSubqueries(modification.lateExpressions)
     let name = modification.bound.table.name
     let alias = modification.bound.alias == name ? "" : " \(modification.bound.alias)"
     line(depth, "", "\(verb) on \(name)\(alias)", modification.source, nil)
@@ -163,19 +180,18 @@ struct PlanPrinter {
   }
 
   private mutating func emit(_ node: PlanNode, _ depth: Int, _ arrow: String) {
+    noteSubqueries(node.kind.unprintedExpressions)
     // Projections that only compute are part of what is below them in PostgreSQL's output.
     if case .project(let input, _) = node.kind, !verbose {
       emit(input, depth, arrow)
       return
     }
-    let place = output.count
     let measured = instrument(node)
     line(depth, arrow, title(node), node, measured)
     details(node, depth)
     if let measured {
       for text in measured.told { output.append(String(repeating: " ", count: depth == 0 ? 2 : 6 * depth + 2) + text) }
     }
-    _ = place
     var inputs = node.kind.inputs
     if case .members = node.kind {
       let removed = (measured?.inner as? MembersSource)?.removed ?? []
@@ -285,7 +301,27 @@ struct PlanPrinter {
       detail(depth, "Sort Key", keys.map { printer.key($0) }.joined(separator: ", "))
     default: break
     }
-    printedSubqueries.formUnion(printer.subqueries)
+    usedSubqueries.formUnion(printer.subqueries)
+  }
+}
+
+extension PhysicalOperator {
+  /// What it computes, of which no line tells.
+  fileprivate var unprintedExpressions: [TypedExpression] {
+    switch self {
+    case .values(let rows, _): rows.flatMap { $0 }
+    case .constants(let rows, _): rows.expressions
+    case .function(let function), .projectSet(_, let function): function.expressions
+    case .project(_, let items): items.map(\.expression)
+    case .aggregate(let aggregate, _, _): LogicalPlan.aggregate(aggregate).expressions
+    case .window(let window, _, _): LogicalPlan.window(window).expressions
+    case .topN(_, _, _, let count, let offset): [count, offset].compactMap { $0 }
+    case .limit(_, let count, let offset, _): [count, offset].compactMap { $0 }
+    case .append(let parts, _): parts.flatMap(\.columns)
+    case .setOperation(let operation, _, _): operation.leftColumns + operation.rightColumns
+    case .recursive(let recursive, _, _): recursive.initialColumns + recursive.stepColumns
+    default: []
+    }
   }
 }
 
