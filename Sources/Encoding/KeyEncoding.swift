@@ -82,11 +82,36 @@ extension ByteReader {
 @inlinable
 package func compareKeys(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
   let common = min(a.count, b.count)
-  if common > 0 {
+  if common >= 8 && common <= 16 {
+    // Most keys: two words, which may overlap, instead of a call. Bytes that are there have an address.
+    let (first, second) = unsafe (a.baseAddress.unsafelyUnwrapped, b.baseAddress.unsafelyUnwrapped)
+    var (x, y) = unsafe (first.loadUnaligned(as: UInt64.self), second.loadUnaligned(as: UInt64.self))
+    if x == y {
+      unsafe x = (first + (common &- 8)).loadUnaligned(as: UInt64.self)
+      unsafe y = (second + (common &- 8)).loadUnaligned(as: UInt64.self)
+    }
+    if x != y { return UInt64(bigEndian: x) < UInt64(bigEndian: y) ? -1 : 1 }
+  } else if common > 0 {
     let order = unsafe memcmp(a.baseAddress!, b.baseAddress!, common)
     if order != 0 { return Int(order) }
   }
-  return a.count - b.count
+  return a.count &- b.count
+}
+
+/// The eight bytes of `key` behind the first `skip` as a number that orders as the bytes do, missing ones as zero: unequal heads
+/// decide a comparison, equal ones do not.
+@inlinable @inline(__always)
+package func keyHead(_ key: UnsafeRawBufferPointer, after skip: Int = 0) -> UInt64 {
+  let rest = key.count &- skip
+  guard rest > 0, let start = key.baseAddress else { return 0 }
+  if key.count >= 8 {
+    // A short rest is the end of the key's last word.
+    let missing = max(0, 8 &- rest)
+    return UInt64(bigEndian: unsafe (start + (skip &- missing)).loadUnaligned(as: UInt64.self)) &<< (8 &* missing)
+  }
+  var head: UInt64 = 0
+  for index in 0..<rest { head |= UInt64(unsafe key[skip &+ index]) &<< (56 &- 8 &* index) }
+  return head
 }
 
 /// The smallest key after every key that starts with `prefix`, or nil where there is none (all bytes FF).

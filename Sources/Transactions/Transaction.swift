@@ -197,6 +197,24 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     }
   }
 
+  /// Searches the snapshot for keys that are likely to be read next. None counts as read before it is.
+  package func lookUp(_ lookups: Lookups) throws(TransactionError) {
+    try checkActive()
+    let snapshot = try currentSnapshot()
+    unsafe manager.unretainedEngine.withUncounted { $0.lookUp(lookups, at: snapshot) }
+  }
+
+  /// `get` for one of the keys that were looked up.
+  package func get(_ place: Int, of lookups: Lookups) throws(TransactionError) -> UnsafeRawBufferPointer? {
+    let key = unsafe lookups.key(place)
+    guard state == .active, lookups.hasAnswer(place, at: try currentSnapshot()),
+      case .nothing = unsafe try own(key, asOf: view)
+    else { return unsafe try get(key) }
+    let value = unsafe lookups.value(place)
+    unsafe noteRead(key, isThere: value != nil)
+    return unsafe value
+  }
+
   /// What the transaction itself says of `key`, up to the operation `view`; nil: all.
   @inline(__always)
   private func own(
@@ -328,10 +346,15 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     do throws(StorageError) { unsafe value = unsafe try manager.get(key, at: snapshot, &pin) } catch {
       unsafe value = unsafe try getAgain(key, at: snapshot, after: error)
     }
-    if unsafe remembersReads && (value != nil || !manager.options.isMutated(CertifierMutant.forgetsMisses)) {
+    unsafe noteRead(key, isThere: value != nil)
+    return unsafe value
+  }
+
+  @inline(__always)
+  private func noteRead(_ key: UnsafeRawBufferPointer, isThere: Bool) {
+    if unsafe remembersReads && (isThere || !manager.options.isMutated(CertifierMutant.forgetsMisses)) {
       unsafe footprint.addPoint(key)
     }
-    return unsafe value
   }
 
   @inline(never)

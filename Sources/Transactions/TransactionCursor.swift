@@ -144,7 +144,7 @@ package final class TransactionCursor {
         return true
       }
       if hasEngine {
-        let comparison = unsafe order(engineCursor.key, ownKey)
+        let comparison = unsafe compareKeys(engineCursor.key, ownKey)
         if isReverse ? comparison > 0 : comparison < 0 {
           if unsafe transaction.writes.isRangeDeleted(engineCursor.key, asOf: sequence) {
             hasEngine = false
@@ -247,7 +247,7 @@ package final class TransactionCursor {
   /// Takes the rows ahead that come before the next own key. Returns how the first that does not compares with it; nil if all do.
   private func takeBeforeOwn(of ahead: RowBatch, into batch: RowBatch) -> Int? {
     let count = ahead.count
-    func compared(_ place: Int) -> Int { unsafe order(ahead.key(place), ownKey) * (isReverse ? -1 : 1) }
+    func compared(_ place: Int) -> Int { unsafe compareKeys(ahead.key(place), ownKey) * (isReverse ? -1 : 1) }
     guard aheadPosition < count else { return nil }
     let areAllBefore = isOwnDone || compared(count - 1) < 0
     let hasDeletions = unsafe transaction.writes.hasRangeDeletions
@@ -315,7 +315,7 @@ package final class TransactionCursor {
     }
     var comparison = isMemoryDone ? 1 : -1
     if !isMemoryDone && staged.hasKey {
-      comparison = unsafe order(transaction.writes.entries.key(UInt32(ownEntry)), staged.key)
+      comparison = unsafe compareKeys(transaction.writes.entries.key(UInt32(ownEntry)), staged.key)
       if isReverse { comparison = -comparison }
     }
     if comparison <= 0 {
@@ -337,8 +337,8 @@ package final class TransactionCursor {
       let key = unsafe transaction.writes.entries.key(UInt32(ownEntry))
       let isInside =
         unsafe isReverse
-        ? range.lower.withUnsafeBytes { unsafe order(key, $0) >= 0 }
-        : range.upper.map { unsafe $0.withUnsafeBytes { unsafe order(key, $0) < 0 } } ?? true
+        ? range.lower.withUnsafeBytes { unsafe compareKeys(key, $0) >= 0 }
+        : range.upper.map { unsafe $0.withUnsafeBytes { unsafe compareKeys(key, $0) < 0 } } ?? true
       guard isInside else {
         isMemoryDone = true
         return
@@ -380,7 +380,7 @@ package final class TransactionCursor {
       }
       // A place that was sought is included, the range's end is not.
       if ownStart != nil, unsafe !writes.index.isEnd(position),
-        unsafe order(writes.entries.key(writes.index.identifier(at: position)), bound) == 0
+        unsafe compareKeys(writes.entries.key(writes.index.identifier(at: position)), bound) == 0
       {
         position = unsafe writes.index.after(position)
       }
@@ -414,23 +414,23 @@ package final class TransactionCursor {
     try transaction.checkActive()
     guard isOpen && !isAtEnd else { return }
     if current != .none {
-      let comparison = unsafe order(key, self.key)
+      let comparison = unsafe compareKeys(key, self.key)
       if isReverse ? comparison >= 0 : comparison <= 0 { return }
     }
     if current == .none, let passedFrom {
-      let comparison = unsafe passedFrom.withUnsafeBytes { unsafe order(key, $0) }
+      let comparison = unsafe passedFrom.withUnsafeBytes { unsafe compareKeys(key, $0) }
       if isReverse ? comparison >= 0 : comparison <= 0 { return }
     }
     // Before the range's beginning there is nothing to skip.
     let isBefore =
       isReverse
-      ? range.upper.map { unsafe $0.withUnsafeBytes { unsafe order(key, $0) >= 0 } } ?? false
-      : unsafe range.lower.withUnsafeBytes { unsafe order(key, $0) <= 0 }
+      ? range.upper.map { unsafe $0.withUnsafeBytes { unsafe compareKeys(key, $0) >= 0 } } ?? false
+      : unsafe range.lower.withUnsafeBytes { unsafe compareKeys(key, $0) <= 0 }
     if isBefore { return }
     notePassed()
     passedFrom = unsafe Array(key)
     if hasEngine {
-      let comparison = unsafe order(engineCursor.key, key)
+      let comparison = unsafe compareKeys(engineCursor.key, key)
       if current == .engine || (isReverse ? comparison > 0 : comparison < 0) { hasEngine = false }
     }
     current = .none

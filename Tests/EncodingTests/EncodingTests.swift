@@ -105,6 +105,21 @@ struct Seeded: RandomNumberGenerator {
     a.withUnsafeBytes { a in b.withUnsafeBytes { compareKeys(a, $0) < 0 } }
   }
 
+  @Test func keysOfEveryLengthCompareByTheirBytes() {
+    for count in 0...20 {
+      let key = (0..<count).map { UInt8(120 + $0) }
+      let changed = key.indices.flatMap { place in [0, 255].map { key[..<place] + [$0] + key[(place + 1)...] } }
+      let keys = [key, key + [0], key + key] + changed.map(Array.init)
+      for a in keys {
+        for b in keys { #expect(precedes(a, b) == a.lexicographicallyPrecedes(b), "\(a) \(b)") }
+      }
+      for skip in 0...count + 1 {
+        let bytes = (key.dropFirst(skip) + [UInt8](repeating: 0, count: 8)).prefix(8)
+        #expect(key.withUnsafeBytes { keyHead($0, after: skip) } == bytes.reduce(0) { $0 << 8 | UInt64($1) })
+      }
+    }
+  }
+
   @Test(arguments: 1...50 as ClosedRange<UInt64>)
   func orderIsKept(seed: UInt64) throws {
     var random = Seeded(state: seed)

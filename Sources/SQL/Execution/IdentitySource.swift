@@ -41,12 +41,7 @@ final class IdentitySource: TableSource {
       let key = arena.copy(keys[position])
       position += 1
       try tick()
-      guard let row = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.buffer) }),
-        try accept(unsafe Bytes(row))
-      else { continue }
-      own()
-      frame[keySlot] = Value(key)
-      return true
+      if try fetch(key) { return true }
     }
     return false
   }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -22,6 +23,12 @@ final class ItemLists {
   /// For lists, and for looks that do not count as read. They go on from one search to the next.
   private var reader = ScanCursor()
   private var looker = ScanCursor()
+  /// A bit for each level of shapes that has had entries: it is read without a look.
+  private var usedLevels: UInt128 = 0
+  /// How many entries were read for the last area of shapes.
+  private var areaEntries = ItemLists.fewEntries
+  /// To read so many takes as long as a few seeks.
+  private static let fewEntries = 48
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ transaction: Transaction) {
     (self.state, self.transaction) = (state, transaction)
@@ -114,6 +121,7 @@ final class ItemLists {
 
   /// Those that are there `least` times or more, in order.
   private func ordered(_ rows: [Bytes], least: Int = 1) throws(SQLError) -> [Bytes] {
+    let rows = least > 1 ? Self.frequent(rows, least: least) : rows
     let order = try RowOrder.sorted(keys: rows, common: KeySpace.prefixLength)
     var (result, start) = ([Bytes](), 0)
     for place in order.indices {
@@ -123,6 +131,17 @@ final class ItemLists {
       start = place + 1
     }
     return result
+  }
+
+  /// Leaves out most of those that are there fewer than `least` times, by counting their hashes: few need be sorted then.
+  private static func frequent(_ rows: [Bytes], least: Int) -> [Bytes] {
+    let shift = UInt64((2 * rows.count + 1).leadingZeroBitCount)
+    func bucket(_ row: Bytes) -> Int { Int(truncatingIfNeeded: unsafe xxh3(row.buffer) >> shift) }
+    var counts = [UInt8](repeating: 0, count: 1 << (64 - shift))
+    let buckets = rows.map(bucket)
+    for bucket in buckets where counts[bucket] < .max { counts[bucket] += 1 }
+    let least = UInt8(clamping: least)
+    return rows.indices.compactMap { counts[buckets[$0]] >= least ? rows[$0] : nil }
   }
 
   private static func common(_ a: [Bytes], _ b: [Bytes]) -> [Bytes] {
@@ -161,6 +180,7 @@ final class ItemLists {
       }
       rows.append(try IndexEntry.rowKey(unsafe Bytes(batch.value(place)), key: key, table: table, in: keys))
     }
+    areaEntries &+= count
     if count > 0 { cursor.taken = count }
     return count > 0
   }
@@ -198,7 +218,9 @@ final class ItemLists {
       if let next {
         _ = try sqlErrors { () throws(TransactionError) in try reader.open(next, transaction, reverse: false) }
       } else if let search = stream.search, let level = try nextLevel(&stream.levels, search) {
-        let area = search.area(level)
+        // What a serializable transaction reads beside its area are conflicts without a reason.
+        let area = search.area(level, isSparse: areaEntries < Self.fewEntries && transaction.isolation != .serializable)
+        areaEntries = 0
         (stream.area, stream.intervals) = (area, area.intervals[...])
       } else {
         return false
@@ -233,12 +255,15 @@ final class ItemLists {
 
   /// The same for the levels of shapes.
   private func nextLevel(_ left: inout ArraySlice<UInt8>, _ search: ShapeSearch) throws(SQLError) -> UInt8? {
-    if transaction.isolation != .serializable, let first = left.first, let last = left.last {
+    if transaction.isolation != .serializable, let first = left.first, let last = left.last,
+      usedLevels >> first & 1 == 0
+    {
       let cursor = try look(at: KeyRange(lower: search.prefix + [first], upper: search.prefix + [last + 1]))
       defer { looker.rest(isLast: false) }
       let isThere = try sqlErrors { () throws(TransactionError) in try cursor.next() }
       let level = isThere ? unsafe Bytes(cursor.key)[search.prefix.count] : .max
       left = left.drop { $0 < level }
+      usedLevels |= 1 << level
     }
     return left.popFirst()
   }

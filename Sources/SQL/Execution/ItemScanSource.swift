@@ -9,6 +9,7 @@ final class ItemScanSource: TableSource {
   private let lists: ItemLists
   private var found: [Bytes] = []
   private var nextRow = 0
+  private var ahead = RowsAhead()
   /// Reads the table itself where the items tell nothing.
   private var whole: TableScanSource?
   private var isWhole = false
@@ -49,23 +50,21 @@ final class ItemScanSource: TableSource {
   override func next() throws(SQLError) -> Bool {
     if isWhole { return try whole!.next() }
     while true {
-      if nextRow == found.count, try !readOn() { return false }
-      let key = found[nextRow]
+      if nextRow == found.count, try !readOn() { return ahead.end() }
+      let (key, place) = (found[nextRow], nextRow)
       nextRow += 1
       arena.reset()
       try tick()
-      let fetched = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.buffer) })
-      guard let row = unsafe fetched else { throw IndexEntry.missingRow(plan) }
-      guard try accept(unsafe Bytes(row)) else { continue }
-      own()
-      if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }
-      return true
+      let row = unsafe try ahead.row(key, at: place, before: found.count, transaction) { other, _ in found[other] }
+      guard row != nil else { throw IndexEntry.missingRow(plan) }
+      if try accept(fetched: row, under: key) { return true }
     }
   }
 
   override func close() {
     pause()
     lists.close()
+    ahead.close()
   }
 
   private func pause() {
@@ -73,19 +72,24 @@ final class ItemScanSource: TableSource {
     isWhole = false
     lists.pause()
     stream = nil
+    ahead.begin()
     forgetRows()
   }
 
   private func forgetRows() {
     found.removeAll()
     nextRow = 0
+    ahead.forgetList()
     lists.reset(unsafe transaction)
   }
 
   /// Takes the next rows of the stream; false at its end.
   private func readOn() throws(SQLError) -> Bool {
     forgetRows()
-    while found.isEmpty, stream != nil, try lists.readOn(&stream!, into: &found) {}
+    // Intervals may have a row or two each: more at a time are fetched more quickly.
+    while found.count < ahead.reach, stream != nil {
+      if try !lists.readOn(&stream!, into: &found) { stream = nil }
+    }
     return !found.isEmpty
   }
 }

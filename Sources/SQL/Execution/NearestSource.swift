@@ -27,6 +27,7 @@ final class NearestSource: TableSource {
   private let keys = Arena(initialBytes: 4096)
   private var seen: Set<[UInt8]> = []
   private var newlySeen = 0
+  private var ahead = RowsAhead()
   /// Rows that pass the filter and are not given yet. Of `far` ones, which are not sorted, none is nearer than a `waiting` one.
   private var waiting: ArraySlice<Row> = []
   private var far: [Row] = []
@@ -54,13 +55,15 @@ final class NearestSource: TableSource {
     if waiting.isEmpty { try sort(far.count) }
     guard let key = waiting.popFirst()?.key else { return false }
     if reach != nil { radius = surroundings?.radius }
-    _ = try read(key, isCertain: true)
+    let row = unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(key.buffer) }
+    _ = unsafe try take(row.map { unsafe Bytes($0) }, key, isCertain: true)
     return true
   }
 
   override func close() {
     forget()
     lists.close()
+    ahead.close()
   }
 
   private func forget() {
@@ -75,7 +78,7 @@ final class NearestSource: TableSource {
     if let search = surroundings?.wider(found: before, new: newlySeen),
       let rows = try lists.rows(lists.placed(search.need, order.item), most: order.mostRows)
     {
-      for key in rows where seen.insert(key.array).inserted { if try read(key) { try keep(key) } }
+      try read(rows.filter { seen.insert($0.array).inserted })
       reach = Row.rank(search.distance)
     } else {
       try readTable()
@@ -113,14 +116,17 @@ final class NearestSource: TableSource {
     }
   }
 
-  /// Puts the row of an entry into the frame; false if the filter does not let it pass.
-  private func read(_ key: Bytes, isCertain: Bool = false) throws(SQLError) -> Bool {
-    let fetched = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.buffer) })
-    guard let row = unsafe fetched else { throw IndexEntry.missingRow(plan) }
-    return try take(unsafe Bytes(row), key, isCertain: isCertain)
+  private func read(_ keys: [Bytes]) throws(SQLError) {
+    ahead.forgetList()
+    for (place, key) in keys.enumerated() {
+      let row = unsafe try ahead.row(key, at: place, before: keys.count, transaction) { other, _ in keys[other] }
+      if try take(row, key) { try keep(key) }
+    }
   }
 
-  private func take(_ row: Bytes, _ key: Bytes, isCertain: Bool = false) throws(SQLError) -> Bool {
+  /// Puts a row into the frame; false if the filter does not let it pass.
+  private func take(_ row: Bytes?, _ key: Bytes, isCertain: Bool = false) throws(SQLError) -> Bool {
+    guard let row else { throw IndexEntry.missingRow(plan) }
     arena.reset()
     try tick()
     if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }

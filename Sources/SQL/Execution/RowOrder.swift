@@ -1,5 +1,5 @@
+internal import Encoding
 internal import Platform
-internal import Storage
 internal import Syntax
 internal import Values
 
@@ -41,7 +41,7 @@ struct RowOrder {
   /// The places of keys in their order, which all begin with the same `common` bytes.
   static func sorted(keys: [Bytes], common: Int) throws(SQLError) -> [Int32] {
     func number(_ key: Bytes, _ start: Int) -> UInt64 {
-      unsafe keyHead(key.dropFirst(min(start, key.count)).buffer)
+      unsafe keyHead(key.buffer, after: start)
     }
     var order = RowOrder()
     order.entries.reserveCapacity(keys.count)

@@ -20,6 +20,8 @@ class TableSource: EvaluatingSource {
   private final let round: Round?
   final let filterPlaces: [Int]
   final let otherPlaces: [Int]
+  /// A subquery or a user's function fetches other rows, after which the one that is tested is lent no more.
+  private final let filterFetches: Bool
   private final let filterDecoder: RowDecoder
   private final let otherDecoder: RowDecoder
   final let bounds: KeyBounds
@@ -36,6 +38,7 @@ class TableSource: EvaluatingSource {
     filter = try plan.filter.map { (f) throws(SQLError) in
       round == nil ? try CompiledExpression(f, asCondition: true) : try ElementSet.condition(f, state, round: round)
     }
+    filterFetches = plan.filter.map { $0.hasSubplan || $0.callsUsersFunction } ?? false
     filterPlaces = plan.filterPlaces
     otherPlaces = plan.otherPlaces
     filterDecoder = RowDecoder(layout, columns: filterPlaces)
@@ -87,22 +90,27 @@ class TableSource: EvaluatingSource {
     return true
   }
 
-  /// Copies what a fetched row lent.
+  /// `accept` for a row that was fetched by its key: what it lends is copied.
   @inline(__always)
-  final func own() {
+  final func accept(fetched row: Bytes) throws(SQLError) -> Bool {
+    if filterFetches { return try accept(arena.copy(row)) }
+    guard try accept(row) else { return false }
     for place in filterPlaces { frame[base &+ place] = frame[base &+ place].copied(into: arena) }
     for place in otherPlaces { frame[base &+ place] = frame[base &+ place].copied(into: arena) }
+    return true
   }
 
   /// Reads the row of a key; false if there is none, or the filter does not let it pass.
   @inline(__always)
   final func fetch(_ key: Bytes) throws(SQLError) -> Bool {
-    guard let row = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.buffer) })
-    else {
-      return false
-    }
-    guard try accept(unsafe Bytes(row)) else { return false }
-    own()
+    let row = unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(key.buffer) }
+    return unsafe try accept(fetched: row.map { unsafe Bytes($0) }, under: key)
+  }
+
+  /// The same where the row has been fetched.
+  @inline(__always)
+  final func accept(fetched row: Bytes?, under key: Bytes) throws(SQLError) -> Bool {
+    guard let row, try accept(fetched: row) else { return false }
     if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }
     return true
   }
@@ -180,9 +188,11 @@ final class PointSource: TableSource {
 final class KeyListSource: TableSource {
   private var keys: [[UInt8]] = []
   private var position = 0
+  private var ahead = RowsAhead()
 
   override func open() throws(SQLError) {
     try begin()
+    ahead.begin()
     keys = unsafe try bounds.prefixes(frame, &context)
     if plan.path.reverse { keys.reverse() }
     position = 0
@@ -193,12 +203,19 @@ final class KeyListSource: TableSource {
       position += 1
       arena.reset()
       try tick()
-      if try Bytes.with(keys[position - 1], fetch) { return true }
+      let key = Bytes.with(keys[position - 1], arena.copy)
+      let row = unsafe try ahead.row(key, at: position - 1, before: keys.count, transaction) {
+        Bytes.with(keys[$0], $1.copy)
+      }
+      if try accept(fetched: row, under: key) { return true }
     }
-    return false
+    return ahead.end()
   }
 
-  override func close() { keys = [] }
+  override func close() {
+    keys = []
+    ahead.close()
+  }
 }
 
 /// The rows of a table in key order, within bounds; from the cursor by batches.
@@ -360,7 +377,10 @@ final class IndexScanSource: TableSource {
   /// The rows that were fetched since it was opened.
   @safe @exclusivity(unchecked) private var fetchCount = 0
   private var neighbours: NeighbourRows?
+  private var ahead = RowsAhead()
   private let entryFilter: CompiledExpression?
+  /// Of the entries that it was last tried on.
+  private var passedInARow = 0
   /// Columns to take from the entry: the index's in order, then the primary key's; nil for those that nobody needs.
   private let entryColumns: [(column: KeyColumn, slot: FrameSlot?)]
   private let rowKeyColumns: [(column: KeyColumn, slot: FrameSlot?)]
@@ -402,7 +422,7 @@ final class IndexScanSource: TableSource {
   override func next() throws(SQLError) -> Bool {
     while true {
       guard let cursor = cursor.current else {
-        guard nextRange < ranges.count else { return false }
+        guard nextRange < ranges.count else { return ahead.end() }
         let range = ranges[nextRange]
         nextRange += 1
         try sqlErrors { () throws(TransactionError) in
@@ -421,7 +441,8 @@ final class IndexScanSource: TableSource {
         let entry = unsafe Bytes(rows.value(place))
         if let entryFilter {
           try decode(key, entry)
-          guard unsafe try entryFilter.holds(frame, &context) else { continue }
+          passedInARow = unsafe try entryFilter.holds(frame, &context) ? passedInARow &+ 1 : 0
+          guard passedInARow > 0 else { continue }
         }
         if isSkipping { return true }
         if plan.path.isIndexOnly {
@@ -430,7 +451,7 @@ final class IndexScanSource: TableSource {
           return true
         }
         try IndexEntry.rowKey(entry, key: key, table: plan.scan.table.storage, into: &rowKey)
-        guard try readRow(isRemembered: cursor.isRemembering) else { continue }
+        guard try readRow(place, isRemembered: cursor.isRemembering) else { continue }
         if keySlot >= 0 { frame[keySlot] = Value(arena.copy(rowKey.bytes)) }
         return true
       }
@@ -438,19 +459,22 @@ final class IndexScanSource: TableSource {
     }
   }
 
-  /// Puts the row under `rowKey` into the frame; false if the filter does not let it pass.
-  private func readRow(isRemembered: Bool) throws(SQLError) -> Bool {
+  /// Puts the row under `rowKey`, of the entry at `place`, into the frame; false if the filter does not let it pass.
+  private func readRow(_ place: Int, isRemembered: Bool) throws(SQLError) -> Bool {
     fetchCount += 1
     if fetchCount > NeighbourRows.leastRows, !isRemembered {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage) }
       if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
     }
-    let fetched = unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(rowKey.bytes.buffer)
+    // A filter on entries is not tried ahead, since it may fail: it is expected to go on as it has.
+    let end = unsafe entryFilter == nil ? rowCount : min(rowCount, place &+ passedInARow / 2)
+    let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, transaction) {
+      (other, keys) throws(SQLError) in
+      unsafe try IndexEntry.rowKey(
+        Bytes(rows.value(other)), key: Bytes(rows.key(other)), table: plan.scan.table.storage, in: keys)
     }
-    guard let row = unsafe fetched else { throw IndexEntry.missingRow(plan) }
-    guard try accept(unsafe Bytes(row)) else { return false }
-    own()
-    return true
+    guard let row else { throw IndexEntry.missingRow(plan) }
+    return try accept(fetched: row)
   }
 
   /// Without a filter an entry is a row, which need not be fetched.
@@ -473,6 +497,7 @@ final class IndexScanSource: TableSource {
 
   private func refill(_ cursor: TransactionCursor) throws(SQLError) -> Bool {
     try state.stop.check()
+    ahead.forgetList()
     unsafe position = 0
     unsafe rowCount = 0
     unsafe rowCount = try sqlErrors { () throws(TransactionError) in
@@ -499,6 +524,7 @@ final class IndexScanSource: TableSource {
   private func pause() {
     cursor.rest(isLast: !plan.path.hasBounds)
     (fetchCount, neighbours) = (0, nil)
+    ahead.begin()
     unsafe position = 0
     unsafe rowCount = 0
   }
@@ -506,6 +532,7 @@ final class IndexScanSource: TableSource {
   override func close() {
     pause()
     cursor.close()
+    ahead.close()
   }
 }
 

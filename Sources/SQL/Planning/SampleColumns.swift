@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Synchronization
 internal import Values
 
@@ -24,6 +25,8 @@ struct SampleColumn {
   private let order: ValueOrder
   /// Integers, dates and times themselves; of other values a hash.
   private let numbers: [Int64]
+  /// Of texts, their first eight bytes; else empty.
+  private let heads: [UInt64]
   /// The rows that have a value.
   private let present: SampleRows
 
@@ -31,14 +34,17 @@ struct SampleColumn {
     let decoder = RowDecoder(table.layout, columns: [place])
     let values = ValueBuffer(table.columns.count)
     var numbers = [Int64](repeating: 0, count: Swift.min(rows.count, RowSample.mostRows))
+    var heads = [UInt64](repeating: 0, count: order.kind == .bytes ? numbers.count : 0)
     present = SampleRows(first: numbers.count) { row in
       Bytes.with(rows[row]) { bytes in
         guard unsafe (try? decoder.decode(bytes, into: values.base)) != nil, !values[place].isNull else { return false }
         numbers[row] = Self.number(values[place], order)
+        if order.kind == .bytes { heads[row] = unsafe keyHead(values[place].bytes.buffer) }
         return true
       }
     }
     self.order = order
+    self.heads = heads
     self.numbers = numbers
   }
 
@@ -70,6 +76,13 @@ struct SampleColumn {
     return rows { some[bit($0)] && wanted.contains($0) }
   }
 
+  /// The rows whose text may begin with some bytes; nil for other values.
+  func rows(mayBeginWith prefix: [UInt8]) -> SampleRows? {
+    guard order.kind == .bytes else { return nil }
+    let (head, mask) = (unsafe prefix.withUnsafeBytes { unsafe keyHead($0) }, ~(UInt64.max >> (8 * prefix.count)))
+    return present & SampleRows(first: heads.count) { heads[$0] & mask == head }
+  }
+
   /// How many rows have the most frequent value.
   var mostEqual: Int {
     var counts: [Int64: Int] = [:]
@@ -84,7 +97,7 @@ struct SampleColumn {
   fileprivate func isFor(_ order: ValueOrder) -> Bool { self.order == order }
 }
 
-/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each.
+/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each, texts twice that.
 final class SampleColumns: Sendable {
   private let known = Mutex<[Int: SampleColumn]>([:])
 

@@ -82,7 +82,7 @@ final class SampledTable {
     } else {
       guard let test = try? CompiledExpression(predicate, asCondition: true) else { return nil }
       let decoder = RowDecoder(table.layout, columns: predicate.columnsUsed.map { $0 - base }.sorted())
-      trials.append(Trial(predicate: predicate, program: (test, decoder)))
+      trials.append(Trial(predicate: predicate, program: (test, decoder), tried: failing(predicate)))
     }
     return trials.count - 1
   }
@@ -104,6 +104,15 @@ final class SampledTable {
           && (try? test.holds(values.frame, &context)) == true
       }
     }
+  }
+
+  /// Rows for which a pattern need not be tried, since they do not begin as it does.
+  private func failing(_ predicate: TypedExpression) -> SampleRows {
+    guard case .call(let function, let operands) = predicate.node, let test = TextBeginning(function),
+      case .bytes(let pattern)? = operands[1].constantValue, case let prefix = test.bytes(pattern), !prefix.isEmpty,
+      let rows = column(operands[0])?.rows(mayBeginWith: prefix)
+    else { return .zero }
+    return ~rows
   }
 
   /// The rows that satisfy a comparison of a column with constants; nil for any other predicate.

@@ -42,11 +42,28 @@ struct BlockIndex {
     return word ^ word >> 29
   }
 
+  @inline(__always)
+  private func bucket(_ table: UInt64, _ offset: UInt64) -> UnsafeMutablePointer<Atomic<UInt>> {
+    unsafe buckets + Int(truncatingIfNeeded: Self.hash(table, offset) & bucketMask)
+  }
+
+  /// Asks for the memory that `prefetchBlock` reads.
+  @inline(__always)
+  func prefetchBucket(_ table: UInt64, _ offset: UInt64) { unsafe synod_prefetch(bucket(table, offset)) }
+
+  /// Asks for the memory that `find` and a search of the block's arrays mostly read.
+  @inline(__always)
+  func prefetchBlock(_ table: UInt64, _ offset: UInt64) {
+    guard let first = unsafe UnsafeRawPointer(bitPattern: bucket(table, offset).pointee.load(ordering: .relaxed)) else {
+      return
+    }
+    for line in 0..<4 { unsafe synod_prefetch(first + line &* 64) }
+  }
+
   /// The block, not pinned: valid until the section of `epochs` in which the caller stands ends.
   @inline(__always)
   func find(_ table: UInt64, _ offset: UInt64) -> UnsafeMutablePointer<CachedBlock>? {
-    let bucket = unsafe buckets + Int(truncatingIfNeeded: Self.hash(table, offset) & bucketMask)
-    var address = unsafe bucket.pointee.load(ordering: .acquiring)
+    var address = unsafe bucket(table, offset).pointee.load(ordering: .acquiring)
     while let block = unsafe UnsafeMutablePointer<CachedBlock>(bitPattern: address) {
       // Mostly it is the one: its arrays and its first key come together with the header.
       unsafe synod_prefetch(block.bytes)

@@ -172,11 +172,11 @@ package final class EngineCursor {
   package func move(to other: KeyRange) -> Bool {
     let state = unsafe holder.state
     // Of what is staged the cursor has only what the first range needed.
-    guard state.staged.isEmpty else { return false }
-    func concern(_ deletions: [RangeDeletions]) -> Bool { deletions.contains { $0.concerns(other, at: snapshot) } }
-    guard !state.memtables.contains(where: { concern($0.rangeDeletions) }),
-      !concern(state.tables.rangeDeletions(in: other)), unsafe cursor.begin(other)
-    else { return false }
+    guard state.staged.isEmpty, let upper = other.upper else { return false }
+    let hasDeletions = unsafe other.lower.withUnsafeBytes { lower in
+      unsafe upper.withUnsafeBytes { unsafe state.hasRangeDeletions(from: lower, through: $0, at: snapshot) }
+    }
+    guard !hasDeletions, unsafe cursor.begin(other) else { return false }
     range = other
     return true
   }

@@ -1,5 +1,6 @@
 internal import Encoding
 internal import Glibc
+internal import Platform
 internal import Synchronization
 
 // What readers read: an immutable list of memtables, newest first, above a set of tables. Writers put a new state in place
@@ -43,6 +44,22 @@ final class ReadState: @unchecked Sendable {
   }
 
   deinit { unsafe trees.deallocate() }
+
+  /// Whether a range deletion hides any of the keys between two, both included, from `snapshot`.
+  func hasRangeDeletions(
+    from least: UnsafeRawBufferPointer, through greatest: UnsafeRawBufferPointer, at snapshot: Version
+  ) -> Bool {
+    for index in unsafe trees.indices where unsafe trees[index].hasRangeDeletions {
+      if unsafe trees[index].rangeDeletions?.concerns(from: least, through: greatest, at: snapshot) == true {
+        return true
+      }
+    }
+    return (0..<tables.runCount).contains { place in
+      unsafe tables.references[place].withUncounted {
+        unsafe $0.hasRangeDeletions && $0.hasRangeDeletions(from: least, through: greatest, at: snapshot)
+      }
+    }
+  }
 }
 
 /// A stripe's own reference to a state, with what a pin takes of it: to ask the state would count references that all share.

@@ -93,13 +93,3 @@ extension InternalCursor {
 
 /// Entries that do not show, one after the other, after which `collect` ends: its caller may want to seek.
 let collectPatience = 32
-
-/// The first eight bytes of `key` as a number that orders as the bytes do, missing ones as zero: unequal heads decide a
-/// comparison, equal ones do not.
-@inline(__always)
-package func keyHead(_ key: UnsafeRawBufferPointer) -> UInt64 {
-  if key.count >= 8 { return unsafe UInt64(bigEndian: key.loadUnaligned(as: UInt64.self)) }
-  var head: UInt64 = 0
-  for index in 0..<key.count { head |= unsafe UInt64(key[index]) << UInt64(56 - 8 * index) }
-  return head
-}

@@ -27,6 +27,8 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
   private let heap: UnsafeMutablePointer<Head>
   @exclusivity(unchecked) private var heapCount = 0
   @exclusivity(unchecked) private var isForward = true
+  /// One for each source.
+  @exclusivity(unchecked) private var voids: UnsafeMutablePointer<VoidRange>?
 
   /// - Parameter sources: each with a version that is at least as new as all of its entries.
   package init(_ sources: [(cursor: Source, newestVersion: Version)]) {
@@ -45,6 +47,7 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
     unsafe sources.baseAddress!.deinitialize(count: count)
     unsafe sources.deallocate()
     unsafe heap.deallocate()
+    unsafe voids?.deallocate()
   }
 
   // MARK: The current entry
@@ -78,6 +81,38 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
     unsafe isForward = true
     for index in 0..<count { unsafe try sources[index].seek(key, version) }
     build()
+  }
+
+  /// `seek` for who reads range after range of one snapshot, forward. Mostly one source has all their keys, and a seek in any other
+  /// shows how far around it has none: that source is left out of the ranges in between.
+  func seek(from lower: UnsafeRawBufferPointer, before upper: UnsafeRawBufferPointer, at snapshot: Version)
+    throws(StorageError)
+  {
+    guard count > 1 else { return unsafe try seek(lower, snapshot) }
+    unsafe heapCount = 0
+    unsafe isForward = true
+    let voids = unsafe self.voids ?? makeVoids()
+    do throws(StorageError) {
+      for index in 0..<count where unsafe !voids[index].covers(lower, upper) {
+        unsafe try sources[index].seek(lower, snapshot)
+        let next = unsafe sources[index].isValid ? sources[index].key : nil
+        if let next = unsafe next, unsafe compareKeys(next, upper) < 0 {
+          push(index)
+        } else {
+          unsafe voids[index].assign(lower, next)
+        }
+      }
+    } catch {
+      unsafe heapCount = 0
+      throw error
+    }
+  }
+
+  private func makeVoids() -> UnsafeMutablePointer<VoidRange> {
+    let made = UnsafeMutablePointer<VoidRange>.allocate(capacity: count)
+    unsafe made.initialize(repeating: VoidRange(), count: count)
+    unsafe voids = unsafe made
+    return unsafe made
   }
 
   package func seekBefore(_ key: UnsafeRawBufferPointer) throws(StorageError) {
@@ -274,18 +309,20 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
   private func build() {
     unsafe heapCount = 0
     if count == 1 { return }
-    for index in 0..<count where unsafe sources[index].isValid {
-      var place = unsafe heapCount
-      unsafe heapCount += 1
-      let item = unsafe load(index)
-      while place > 0 {
-        let parent = (place - 1) / 2
-        guard unsafe isBefore(item, heap[parent]) else { break }
-        unsafe heap[place] = unsafe heap[parent]
-        place = parent
-      }
-      unsafe heap[place] = unsafe item
+    for index in 0..<count where unsafe sources[index].isValid { push(index) }
+  }
+
+  private func push(_ source: Int) {
+    var place = unsafe heapCount
+    unsafe heapCount += 1
+    let item = unsafe load(source)
+    while place > 0 {
+      let parent = (place - 1) / 2
+      guard unsafe isBefore(item, heap[parent]) else { break }
+      unsafe heap[place] = unsafe heap[parent]
+      place = parent
     }
+    unsafe heap[place] = unsafe item
   }
 
   /// The source on top has moved: finds its new place.

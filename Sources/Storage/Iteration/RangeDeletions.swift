@@ -105,14 +105,25 @@ package final class RangeDeletions: @unchecked Sendable {
 
   /// Whether it hides anything of `range` from `snapshot`: otherwise a cursor need not ask about each key.
   func concerns(_ range: KeyRange, at snapshot: Version) -> Bool {
-    var index = unsafe range.lower.withUnsafeBytes { unsafe firstIndex(endingAfter: $0) }
-    while index < count {
+    unsafe concerns(from: range.lower.withUnsafeBytes { unsafe firstIndex(endingAfter: $0) }, at: snapshot) { start in
+      unsafe range.upper?.withUnsafeBytes { unsafe compareKeys(start, $0) < 0 } ?? true
+    }
+  }
+
+  /// The same for the keys between two, both included.
+  func concerns(from least: UnsafeRawBufferPointer, through greatest: UnsafeRawBufferPointer, at snapshot: Version)
+    -> Bool
+  {
+    unsafe concerns(from: firstIndex(endingAfter: least), at: snapshot) { unsafe compareKeys($0, greatest) <= 0 }
+  }
+
+  @inline(__always)
+  private func concerns(from first: Int, at snapshot: Version, while isWithin: (UnsafeRawBufferPointer) -> Bool) -> Bool
+  {
+    for index in first..<count {
       let fragment = unsafe self[index]
-      if let upper = range.upper, unsafe upper.withUnsafeBytes({ unsafe compareKeys(fragment.start, $0) }) >= 0 {
-        return false
-      }
+      guard unsafe isWithin(fragment.start) else { return false }
       if unsafe fragment.newestVersion(atMost: snapshot) != .zero { return true }
-      index += 1
     }
     return false
   }

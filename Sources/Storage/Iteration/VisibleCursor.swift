@@ -49,6 +49,8 @@ package final class VisibleCursor<Base: InternalCursor> {
   @exclusivity(unchecked) private var lastValue = OwnedBytes()
   @exclusivity(unchecked) private var lastVersion = Version.zero
   @exclusivity(unchecked) private var state = State.new
+  /// It has had another range before this one.
+  @exclusivity(unchecked) private var hasMoved = false
 
   private enum State {
     /// Nothing was sought yet.
@@ -93,6 +95,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     unsafe newer = 0
     unsafe failure = nil
     unsafe given = 0
+    unsafe hasMoved = true
     unsafe state = range.isEmpty ? .ended : .new
     return true
   }
@@ -232,7 +235,11 @@ package final class VisibleCursor<Base: InternalCursor> {
   }
 
   private func seekLower() throws(StorageError) {
-    unsafe try base.seek(lower.bytes, snapshot)
+    if unsafe hasMoved, let upper {
+      unsafe try base.seek(from: lower.bytes, before: upper.bytes, at: snapshot)
+    } else {
+      unsafe try base.seek(lower.bytes, snapshot)
+    }
     if base.isValid, base.kind != .put || base.version > snapshot, let gaps = unsafe gaps {
       try passDeleted(unsafe gaps.takeUnretainedValue())
     }
@@ -352,11 +359,11 @@ package final class VisibleCursor<Base: InternalCursor> {
     unsafe state = .ended
     let before = unsafe batch.count
     try passHidden()
-    let hasMoved = unsafe try base.collectBackward(into: batch, most: most, behind: lower.bytes, at: snapshot)
+    let isFurther = unsafe try base.collectBackward(into: batch, most: most, behind: lower.bytes, at: snapshot)
     unsafe lastKey.assign(base.key)
     unsafe state = .positioned
-    if unsafe batch.count > before { unsafe count(shown: batch.count &- before) } else if hasMoved { passLitter() }
-    return hasMoved
+    if unsafe batch.count > before { unsafe count(shown: batch.count &- before) } else if isFurther { passLitter() }
+    return isFurther
   }
 
   private func fill(_ batch: RowBatch, _ settled: inout Int) throws(StorageError) {

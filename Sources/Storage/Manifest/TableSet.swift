@@ -29,10 +29,10 @@ package final class TableSet: @unchecked Sendable {
   /// What older snapshots show may be missing: the set took the place of others when a checkpoint was installed.
   package let readFloor: Version
   let cache: BlockCache
-  private let gate: ReadGate
+  let gate: ReadGate
   /// The runs again, reachable without touching their reference counts.
-  private let references: UnsafeMutablePointer<Unmanaged<TableRun>>
-  private let runCount: Int
+  let references: UnsafeMutablePointer<Unmanaged<TableRun>>
+  let runCount: Int
 
   /// - Parameter levels: level 0 in any order, the others in any order but without overlap.
   package init(levels: [[Table]], cache: BlockCache, reusing old: TableSet? = nil, readFloor: Version = .zero) {

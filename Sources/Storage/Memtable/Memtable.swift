@@ -378,6 +378,13 @@ final class RangeDeletionList: Sendable {
     }
     return newest
   }
+
+  /// See `RangeDeletions.concerns`.
+  func concerns(from least: UnsafeRawBufferPointer, through greatest: UnsafeRawBufferPointer, at snapshot: Version)
+    -> Bool
+  {
+    sets.contains { unsafe $0.deletions.concerns(from: least, through: greatest, at: snapshot) }
+  }
 }
 
 extension MemtableNode {

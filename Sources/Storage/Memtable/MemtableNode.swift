@@ -157,8 +157,20 @@ struct MemtableNode {
 
   /// Asks for all lines of heads and records at once: a search would wait for four of them, one after the other.
   @inline(__always)
-  func prefetch() {
+  func prefetch(withFirstLine: Bool = false) {
+    if withFirstLine { unsafe synod_prefetch(address) }
     for line in stride(from: 64, to: NodeLayout.leafSizeBytes, by: 64) { unsafe synod_prefetch(address + line) }
+  }
+
+  /// Asks for the beginning of the entry that a search for `target` will probably come to.
+  @inline(__always)
+  func prefetchRecord(of target: SeekTarget, _ base: UnsafeMutableRawPointer) {
+    let count = unsafe self.count
+    let index = unsafe headsBelow(target.head(skip), count)
+    guard index < count else { return }
+    let start = unsafe arenaAddress(base, record(index))
+    unsafe synod_prefetch(start)
+    unsafe synod_prefetch(start + 64)
   }
 
   /// The number of heads among the first `count` that are smaller than `head`. Without branches that depend on data.

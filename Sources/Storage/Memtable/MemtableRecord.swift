@@ -158,17 +158,5 @@ struct SeekTarget {
 
   /// The eight bytes of the key after the first `skip`, big endian, missing ones as zero.
   @inline(__always)
-  func head(_ skip: Int) -> UInt64 {
-    let left = unsafe key.count - skip
-    if left >= 8 {
-      return unsafe UInt64(bigEndian: key.loadUnaligned(fromByteOffset: skip, as: UInt64.self))
-    }
-    var head: UInt64 = 0
-    var index = 0
-    while index < left {
-      head |= unsafe UInt64(key[skip + index]) << UInt64(56 - 8 * index)
-      index += 1
-    }
-    return head
-  }
+  func head(_ skip: Int) -> UInt64 { unsafe keyHead(key, after: skip) }
 }

@@ -59,14 +59,16 @@ struct MemtableTree {
 
   /// The leaf where `target` belongs (with `leftmost`: where what precedes it ends) and its version, or nil when the
   /// writer was in the way.
+  ///
+  /// - Parameter level: that of a node above the leaf, which is wanted instead if there is one.
   @inline(__always)
-  func descend(_ target: SeekTarget, leftmost: Bool) -> (leaf: MemtableNode, version: UInt64)? {
+  func descend(_ target: SeekTarget, leftmost: Bool, to level: UInt32 = 0) -> (leaf: MemtableNode, version: UInt64)? {
     let root = unsafe rootOffset
     var node = unsafe self.node(root)
     var version = unsafe node.stableVersion()
     // A root that was split between the two loads is only a part of the tree.
     guard unsafe rootOffset == root else { return nil }
-    while unsafe node.level > 0 {
+    while unsafe node.level > level {
       let index = unsafe node.keys(before: target, orEqual: !leftmost, base)
       let child = unsafe self.node(node.child(index))
       unsafe child.prefetch()
@@ -83,10 +85,16 @@ struct MemtableTree {
   private func record(near target: SeekTarget) -> UInt32 {
     while true {
       guard let (leaf, version) = unsafe descend(target, leftmost: false) else { continue }
-      let index = unsafe leaf.keys(before: target, orEqual: false, base)
-      let record = unsafe index < leaf.count ? leaf.record(index) : 0
-      if unsafe leaf.isUnchanged(version) { return record }
+      if let record = unsafe record(near: target, in: leaf, version) { return record }
     }
+  }
+
+  /// The same in its leaf; nil where that no longer has `version`.
+  @inline(__always)
+  func record(near target: SeekTarget, in leaf: MemtableNode, _ version: UInt64) -> UInt32? {
+    let index = unsafe leaf.keys(before: target, orEqual: false, base)
+    let record = unsafe index < leaf.count ? leaf.record(index) : 0
+    return unsafe leaf.isUnchanged(version) ? record : nil
   }
 
   /// The newest entry of `key` that is not newer than `snapshot`. One at or below `floor` may be missed.
@@ -95,7 +103,12 @@ struct MemtableTree {
     guard unsafe base.atomic64(TreeLayout.space(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue else {
       return nil
     }
-    let offset = unsafe record(near: SeekTarget(key))
+    return unsafe newest(of: key, near: record(near: SeekTarget(key)), snapshot)
+  }
+
+  /// The same from what `record(near:)` has found.
+  @inline(__always)
+  func newest(of key: UnsafeRawBufferPointer, near offset: UInt32, _ snapshot: Version) -> MemtableRecord? {
     guard offset != 0 else { return nil }
     let record = unsafe MemtableRecord(base, offset)
     return unsafe record.hasKey(key) ? record.newest(atMost: snapshot, base) : nil

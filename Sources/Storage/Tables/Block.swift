@@ -65,6 +65,15 @@ package struct BlockLookup {
   package static let damaged = BlockLookup(outcome: .damaged)
 }
 
+/// How far a search has come among the entries behind a restart.
+struct BlockWalk {
+  var offset: Int
+  /// Where the next restart begins, whose entry is at or after the target and holds its whole key.
+  var limit: Int
+  var matched = 0
+  var previousLength = 0
+}
+
 /// A block's bytes with its arrays found. Nothing is owned: the memory must outlive the view.
 @unsafe
 package struct BlockView {
@@ -195,25 +204,55 @@ package struct BlockView {
     return found.version > version ? -1 : found.version == version ? 0 : 1
   }
 
+  /// For each restart the 8 bytes behind its search prefix, for the caller to deallocate; nil where entries make no sense.
+  ///
+  /// An index of indexes spans several tables of SQL, so that its keys have little in common, and those of one table all have the
+  /// same prefix.
+  func makeSecondPrefixes() -> UnsafePointer<UInt64>? {
+    let made = unsafe UnsafeMutablePointer<UInt64>.allocate(capacity: restartCount)
+    for index in unsafe 0..<restartCount {
+      let found = unsafe entry(at: restartOffset(index))
+      guard found.next >= 0, found.shared == 0 else {
+        unsafe made.deallocate()
+        return nil
+      }
+      let key = unsafe UnsafeRawBufferPointer(start: base + found.keyOffset, count: found.unshared)
+      unsafe made[index] = unsafe keyHead(key, after: commonPrefixLength + 8)
+    }
+    return unsafe UnsafePointer(made)
+  }
+
   /// The number of restarts that come before (key, version), or -1: damaged.
+  ///
+  /// - Parameter seconds: see `makeSecondPrefixes`.
   @inline(__always)
-  func restartsBefore(_ key: UnsafeRawBufferPointer, _ version: UInt64) -> Int {
+  func restartsBefore(_ key: UnsafeRawBufferPointer, _ version: UInt64, seconds: UnsafePointer<UInt64>? = nil) -> Int {
     let common = unsafe commonPrefixLength
     let count = unsafe restartCount
     if common > 0 {
       guard count > 0 else { return 0 }
       let first = unsafe entry(at: restartOffset(0))
       guard first.next >= 0, first.shared == 0, first.unshared >= common else { return -1 }
-      let shorter = min(common, key.count)
-      let order = shorter == 0 ? 0 : unsafe Int(memcmp(base + first.keyOffset, key.baseAddress!, shorter))
-      if order > 0 { return 0 }
-      if order < 0 { return count }
-      if key.count < common { return 0 }
+      let order = unsafe compareKeys(
+        UnsafeRawBufferPointer(start: base + first.keyOffset, count: common),
+        UnsafeRawBufferPointer(start: key.baseAddress, count: min(common, key.count)))
+      if order != 0 { return order > 0 ? 0 : count }
     }
-    let target = unsafe searchPrefix(key, after: common)
+    let target = unsafe keyHead(key, after: common)
     var low = unsafe lowerBound(target, from: 0)
     if unsafe low < count && restartPrefix(low) == target {
       var high = target == UInt64.max ? count : unsafe lowerBound(target &+ 1, from: low)
+      if let seconds = unsafe seconds {
+        let second = unsafe keyHead(key, after: common &+ 8)
+        var length = high &- low
+        while length > 0 {
+          let half = length >> 1
+          let isBefore = unsafe seconds[low &+ half] < second
+          low = isBefore ? low &+ half &+ 1 : low
+          length = isBefore ? length &- half &- 1 : half
+        }
+        if unsafe low < high && seconds[low] != second { high = low }
+      }
       while low < high {
         let middle = (low &+ high) >> 1
         guard let order = unsafe compareRestart(middle, key, version) else { return -1 }
@@ -246,8 +285,10 @@ package struct BlockView {
 
   /// In a block that restarts at every entry: the first entry at or after (key, version), or nil after the last.
   @inline(__always)
-  package func seekIndex(_ key: UnsafeRawBufferPointer, _ version: UInt64) -> BlockEntry? {
-    let index = unsafe restartsBefore(key, version)
+  package func seekIndex(_ key: UnsafeRawBufferPointer, _ version: UInt64, seconds: UnsafePointer<UInt64>? = nil)
+    -> BlockEntry?
+  {
+    let index = unsafe restartsBefore(key, version, seconds: seconds)
     if index < 0 { return .damaged }
     guard unsafe index < restartCount else { return nil }
     return unsafe entry(at: restartOffset(index))
@@ -305,53 +346,45 @@ package struct BlockView {
   /// The newest entry of `key` at or below `version`.
   @inline(__always)
   package func find(_ key: UnsafeRawBufferPointer, _ version: UInt64) -> BlockLookup {
+    guard var walk = unsafe walk(to: key, version) else { return .damaged }
+    unsafe prefetch(from: walk.offset, to: min(walk.limit, walk.offset &+ 2048))
+    return unsafe find(key, version, &walk, until: .max) ?? .absent
+  }
+
+  /// Where the search for (key, version) begins; nil: damaged.
+  @inline(__always)
+  func walk(to key: UnsafeRawBufferPointer, _ version: UInt64) -> BlockWalk? {
     let before = unsafe restartsBefore(key, version)
-    guard before >= 0 else { return .damaged }
-    var offset = before == 0 ? 0 : unsafe restartOffset(before &- 1)
-    // Where the next restart begins, whose entry is at or after the target and holds its whole key.
-    var limit = unsafe before == 0 ? 0 : before < restartCount ? restartOffset(before) : Int.max
-    unsafe prefetch(from: offset, to: min(limit, offset &+ 2048))
-    var matched = 0
-    var previousLength = 0
-    while unsafe offset < entriesEnd {
-      if offset >= limit {
-        matched = 0
-        limit = Int.max
-      }
-      let found = unsafe entry(at: offset)
-      guard found.next >= 0, found.shared <= previousLength else { return .damaged }
-      if found.shared < matched { return .absent }
-      if found.shared == matched {
-        let step = unsafe step(found, key, matched)
+    guard before > 0 else { return before == 0 ? BlockWalk(offset: 0, limit: 0) : nil }
+    return unsafe BlockWalk(
+      offset: restartOffset(before &- 1), limit: before < restartCount ? restartOffset(before) : .max)
+  }
+
+  /// Goes on with a search; nil where it has come to an entry that begins behind `pause`.
+  @inline(__always)
+  func find(_ key: UnsafeRawBufferPointer, _ version: UInt64, _ walk: inout BlockWalk, until pause: Int) -> BlockLookup?
+  {
+    while unsafe walk.offset < entriesEnd {
+      if walk.offset > pause { return nil }
+      if walk.offset >= walk.limit { (walk.matched, walk.limit) = (0, .max) }
+      let found = unsafe entry(at: walk.offset)
+      guard found.next >= 0, found.shared <= walk.previousLength else { return .damaged }
+      if found.shared < walk.matched { return .absent }
+      if found.shared == walk.matched {
+        let step = unsafe step(found, key, walk.matched)
         if step.order > 0 { return .absent }
         if step.order == 0 && found.version <= version {
           return BlockLookup(
             outcome: .found, isDelete: found.isDelete, version: found.version, valueOffset: found.valueOffset,
             valueLength: found.valueLength)
         }
-        matched &+= step.common
+        walk.matched &+= step.common
       }
-      previousLength = found.shared &+ found.unshared
-      offset = found.next
+      walk.previousLength = found.shared &+ found.unshared
+      walk.offset = found.next
     }
     return .absent
   }
-}
-
-/// The 8 bytes of `key` from `offset` on as a big-endian number, filled with zeros.
-@inline(__always)
-func searchPrefix(_ key: UnsafeRawBufferPointer, after offset: Int) -> UInt64 {
-  let rest = key.count &- offset
-  if rest >= 8 {
-    return UInt64(bigEndian: unsafe (key.baseAddress.unsafelyUnwrapped + offset).loadUnaligned(as: UInt64.self))
-  }
-  var word: UInt64 = 0
-  var index = 0
-  while index < rest {
-    word |= UInt64(unsafe key[offset &+ index]) << UInt64(56 &- 8 &* index)
-    index &+= 1
-  }
-  return word
 }
 
 /// How many of the first `count` bytes agree.

@@ -88,7 +88,7 @@ package struct BlockBuilder: ~Copyable {
       if untilRestart == 0 {
         untilRestart = restartInterval
         let key = unsafe UnsafeRawBufferPointer(start: body, count: entry.unshared)
-        unsafe arrays.append(integer: searchPrefix(key, after: common))
+        unsafe arrays.append(integer: keyHead(key, after: common))
         unsafe offsets.append(integer: UInt32(entries.count(from: first)))
       }
       untilRestart -= 1

@@ -1,3 +1,4 @@
+internal import CSynod
 package import Encoding
 
 // A blocked Bloom filter: all bits of a key lie in one cache line (Putze, Sanders, Singler: "Cache-, Hash- and
@@ -43,6 +44,13 @@ package enum BloomFilter {
   @inline(__always)
   private static func line(of hash: UInt64, count: Int) -> Int {
     Int(((hash >> 32) &* UInt64(count)) >> 32)
+  }
+
+  /// Asks for the memory that `mayContain` reads.
+  @inline(__always)
+  static func prefetch(_ hash: UInt64, _ filter: UnsafeRawPointer, count: Int) {
+    unsafe synod_prefetch(filter + line(of: hash, count: count / lineSizeBytes) &* lineSizeBytes)
+    unsafe synod_prefetch(filter + (count &- 1))
   }
 
   /// False: no key with this hash is in the set. Nil: these bytes are no filter.

@@ -42,6 +42,8 @@ package final class Table: @unchecked Sendable {
   private let disk: any Disk
   private let rootBlock: UnsafeMutablePointer<CachedBlock>
   let root: BlockView
+  /// See `BlockView.makeSecondPrefixes`.
+  let rootSeconds: UnsafePointer<UInt64>?
   let footer: TableFooter
   private let reservedSizeBytes: Int
   private let isObsolete = Atomic<Bool>(false)
@@ -86,12 +88,14 @@ package final class Table: @unchecked Sendable {
       throw reader.damage(footer.root.offset, "root block (its arrays do not fit)")
     }
     unsafe root = unsafe view
+    unsafe rootSeconds = unsafe view.makeSecondPrefixes()
     reservedSizeBytes = unsafe rootBlock.pointee.sizeBytes + Int(footer.rangeTombstones.sizeBytes)
     cache.reserve(reservedSizeBytes)
   }
 
   deinit {
     unsafe rootBlock.release()
+    unsafe rootSeconds?.deallocate()
     cache.reserve(-reservedSizeBytes)
     file.close()
     if isObsolete.load(ordering: .acquiring) { try? disk.remove(path) }
@@ -180,15 +184,21 @@ package final class Table: @unchecked Sendable {
   func find(
     _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
-    let before = streak.load(ordering: .relaxed)
-    let found = unsafe try search(key, before < Self.trustedStreak ? hash : nil, version, floor: floor, &pin)
-    // All readers share the line: only every eighth key counts, so that it is seldom written where hits and misses are mixed.
-    if unsafe found.outcome == .absent {
-      if before > 0 { streak.store(0, ordering: .relaxed) }
-    } else if before < Self.trustedStreak, hash & 7 == 0 {
-      streak.store(before &+ 1, ordering: .relaxed)
-    }
+    let found = unsafe try search(key, asksFilter ? hash : nil, version, floor: floor, &pin)
+    if unsafe found.outcome == .absent { noteMissing() } else { noteFound(hash) }
     return unsafe found
+  }
+
+  @inline(__always) var asksFilter: Bool { streak.load(ordering: .relaxed) < Self.trustedStreak }
+
+  @inline(__always)
+  func noteMissing() { if streak.load(ordering: .relaxed) > 0 { streak.store(0, ordering: .relaxed) } }
+
+  /// All readers share the line: only every eighth key counts, so that it is seldom written where hits and misses are mixed.
+  @inline(__always)
+  func noteFound(_ hash: UInt64) {
+    let before = streak.load(ordering: .relaxed)
+    if before < Self.trustedStreak, hash & 7 == 0 { streak.store(before &+ 1, ordering: .relaxed) }
   }
 
   /// - Parameter hash: the key's, where the filter is to be asked.
@@ -196,7 +206,9 @@ package final class Table: @unchecked Sendable {
   private func search(
     _ key: UnsafeRawBufferPointer, _ hash: UInt64?, _ version: Version, floor: UInt64, _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
-    guard let rootEntry = unsafe root.seekIndex(key, version.rawValue) else { return unsafe .absent }
+    guard let rootEntry = unsafe root.seekIndex(key, version.rawValue, seconds: rootSeconds) else {
+      return unsafe .absent
+    }
     let leafChild = unsafe try child(root, rootEntry, ofRoot: true)
     if leafChild.minimumVersion > version.rawValue || leafChild.maximumVersion <= floor { return unsafe .absent }
     if let hash, try !mayContain(hash, leafChild.filter) { return unsafe .absent }

@@ -75,6 +75,29 @@ package final class TableRun: @unchecked Sendable {
     unsafe index.restartsBefore(key, UInt64.max - 1)
   }
 
+  /// Whether the table at `position` begins with `key` or before it.
+  @inline(__always)
+  func begins(_ position: Int, by key: UnsafeRawBufferPointer) -> Bool {
+    unsafe compareKeys(lowers[position], key) <= 0
+  }
+
+  @inline(__always)
+  func reference(_ position: Int) -> Unmanaged<Table> { unsafe references[position] }
+
+  /// See `ReadState.hasRangeDeletions`.
+  func hasRangeDeletions(
+    from least: UnsafeRawBufferPointer, through greatest: UnsafeRawBufferPointer, at snapshot: Version
+  ) -> Bool {
+    for position in unsafe firstIndex(reaching: least)..<count {
+      guard unsafe begins(position, by: greatest) else { break }
+      let hides = unsafe references[position].withUncounted {
+        unsafe $0.hasRangeDeletions && $0.rangeDeletions.concerns(from: least, through: greatest, at: snapshot)
+      }
+      if hides { return true }
+    }
+    return false
+  }
+
   /// The newest entry of `key` at or below `version`, and the newest range deletion that covers it. The caller stands in
   /// a section of the cache's epochs. Tables without a version after `floor` are not looked at.
   @inline(__always)
@@ -83,7 +106,7 @@ package final class TableRun: @unchecked Sendable {
   ) throws(StorageError) -> (entry: TableLookup, deletion: UInt64) {
     let position = unsafe firstIndex(reaching: key)
     guard position < count, unsafe maximumVersions[position] > floor,
-      unsafe minimumVersions[position] <= version.rawValue, unsafe compareKeys(lowers[position], key) <= 0
+      unsafe minimumVersions[position] <= version.rawValue, unsafe begins(position, by: key)
     else { return unsafe (.absent, 0) }
     return unsafe try references[position].withUncounted { (table) throws(StorageError) in
       let deletion =

@@ -124,7 +124,7 @@ extension Certifier {
       guard unsafe Certifier.contains(footprint.intervals, key),
         unsafe isLast(nodes[writer].links[points + index], at: snapshot)
       else { continue }
-      if let other = unsafe least, unsafe order(other, key) <= 0 { continue }
+      if let other = unsafe least, unsafe compareKeys(other, key) <= 0 { continue }
       unsafe least = unsafe key
     }
     return unsafe least

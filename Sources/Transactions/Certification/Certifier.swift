@@ -291,7 +291,7 @@ struct Certifier: ~Copyable {
   /// What would make a write-write edge more than one of time (1): the key's last writer is not in the snapshot. Nil if it is.
   private func lostUpdate(_ record: Int32, _ key: FootprintKey, _ snapshot: UInt64) -> String? {
     let last = unsafe keys.lastWriter(record)
-    guard last >= 0, unsafe order(keys.key(last), key.keyBytes) == 0 else { return nil }
+    guard last >= 0, unsafe compareKeys(keys.key(last), key.keyBytes) == 0 else { return nil }
     let version = unsafe nodes[Int(keys.node(last))].version
     return version <= snapshot ? nil : "a key that version \(version) changed is written over at snapshot \(snapshot)"
   }
@@ -323,7 +323,7 @@ struct Certifier: ~Copyable {
   @inline(__always)
   static func contains(_ intervals: RawList<FootprintInterval>, _ key: UnsafeRawBufferPointer) -> Bool {
     let index = unsafe Footprint.firstReaching(key, intervals)
-    return unsafe index < intervals.count && order(intervals.pointer(index).pointee.lowerBytes, key) <= 0
+    return unsafe index < intervals.count && compareKeys(intervals.pointer(index).pointee.lowerBytes, key) <= 0
   }
 
   /// Whether one of sorted, disjoint intervals shares a key with `interval`.

@@ -39,13 +39,13 @@ struct FootprintInterval: BitwiseCopyable {
   var upperBytes: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: upper, count: Int(upperCount)) }
 
   @inline(__always)
-  func contains(_ key: UnsafeRawBufferPointer) -> Bool { unsafe order(lowerBytes, key) <= 0 && reaches(key) }
+  func contains(_ key: UnsafeRawBufferPointer) -> Bool { unsafe compareKeys(lowerBytes, key) <= 0 && reaches(key) }
 
   /// Whether the interval's end is not before `key`.
   @inline(__always)
   func reaches(_ key: UnsafeRawBufferPointer) -> Bool {
     if unsafe isUnbounded { return true }
-    let comparison = unsafe order(key, upperBytes)
+    let comparison = unsafe compareKeys(key, upperBytes)
     return unsafe isUpperInclusive ? comparison <= 0 : comparison < 0
   }
 }
@@ -133,7 +133,7 @@ struct Footprint {
   mutating func addInterval(
     _ lower: UnsafeRawBufferPointer, _ upper: UnsafeRawBufferPointer, isUpperInclusive: Bool, isUnbounded: Bool
   ) {
-    let comparison = unsafe isUnbounded ? -1 : order(lower, upper)
+    let comparison = unsafe isUnbounded ? -1 : compareKeys(lower, upper)
     guard comparison < 0 || (comparison == 0 && isUpperInclusive) else { return }
     // One key, looked up by a cursor.
     if comparison == 0 { return unsafe addPoint(lower) }
@@ -141,10 +141,10 @@ struct Footprint {
     if unsafe intervals.count > frozenIntervals {
       // The same cursor over the same rows once more, or a longer way from the same start.
       let last = unsafe intervals.pointer(intervals.count - 1)
-      if unsafe order(last.pointee.lowerBytes, lower) == 0 {
+      if unsafe compareKeys(last.pointee.lowerBytes, lower) == 0 {
         if unsafe last.pointee.isUnbounded { return }
         if !isUnbounded {
-          let ends = unsafe order(upper, last.pointee.upperBytes)
+          let ends = unsafe compareKeys(upper, last.pointee.upperBytes)
           if unsafe ends < 0 || (ends == 0 && (last.pointee.isUpperInclusive || !isUpperInclusive)) { return }
         }
         let copy = unsafe arena.copy(upper)
@@ -298,7 +298,7 @@ struct Footprint {
           isUnbounded: false))
     }
     for index in unsafe 0..<intervals.count { unsafe sorted.append(intervals[index]) }
-    unsafe sorted.sort { unsafe order($0.lowerBytes, $1.lowerBytes) < 0 }
+    unsafe sorted.sort { unsafe compareKeys($0.lowerBytes, $1.lowerBytes) < 0 }
     var joined: [FootprintInterval] = unsafe []
     for index in unsafe 0..<sorted.count {
       if let last = unsafe joined.last, unsafe last.reaches(sorted[index].lowerBytes) {
@@ -329,7 +329,7 @@ struct Footprint {
 
   private static func extend(_ interval: inout FootprintInterval, to other: FootprintInterval) {
     if unsafe interval.isUnbounded { return }
-    let ends = unsafe other.isUnbounded ? 1 : order(other.upperBytes, interval.upperBytes)
+    let ends = unsafe other.isUnbounded ? 1 : compareKeys(other.upperBytes, interval.upperBytes)
     guard unsafe ends > 0 || (ends == 0 && other.isUpperInclusive) else { return }
     unsafe interval.upper = unsafe other.upper
     unsafe interval.upperCount = unsafe other.upperCount

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Glibc
 
 // Who has read which intervals: the key space cut into fragments that are read by the same set of transactions.
@@ -51,7 +52,9 @@ struct IntervalIndex {
   @inline(__always)
   private func floor(_ key: UnsafeRawBufferPointer) -> KeyIndex.Position? {
     let place = unsafe index.lowerBound(key, in: fragments)
-    if unsafe !index.isEnd(place), unsafe order(fragments.key(index.identifier(at: place)), key) == 0 { return place }
+    if unsafe !index.isEnd(place), unsafe compareKeys(fragments.key(index.identifier(at: place)), key) == 0 {
+      return place
+    }
     return unsafe index.before(place)
   }
 
@@ -82,7 +85,7 @@ struct IntervalIndex {
     var owners = unsafe RawList<Int32>()
     if let place {
       let identifier = unsafe index.identifier(at: place)
-      if unsafe order(fragments.key(identifier), boundary) == 0 {
+      if unsafe compareKeys(fragments.key(identifier), boundary) == 0 {
         unsafe Glibc.free(memory)
         return
       }
@@ -118,7 +121,7 @@ struct IntervalIndex {
   /// Takes away the boundary there, if both its sides have the same owners by now.
   private mutating func join(at key: UnsafeRawBufferPointer, isAfter: Bool) {
     var place = unsafe index.lowerBound(key, in: fragments)
-    if isAfter, unsafe !index.isEnd(place), unsafe order(fragments.key(index.identifier(at: place)), key) == 0 {
+    if isAfter, unsafe !index.isEnd(place), unsafe compareKeys(fragments.key(index.identifier(at: place)), key) == 0 {
       place = unsafe index.after(place)
     }
     guard unsafe !index.isEnd(place) else { return }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Glibc
 
 // An ordered index over keys that lie elsewhere: a sorted array cut into leaves of up to 128, with a directory of leaves.
@@ -19,17 +20,6 @@ internal import Glibc
 // A flat directory costs a memmove of 12 KiB per 64 insertions at a million keys (about 15 ns each): a third level would
 // cost every search more than it saves. The first leaf begins with room for eight, so that a transaction of one row pays
 // for one small allocation.
-
-/// Keys as the store orders them: negative, zero or positive as `a` comes before, is, or comes after `b`.
-@inline(__always)
-func order(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
-  let common = min(a.count, b.count)
-  if common > 0 {
-    let result = unsafe memcmp(a.baseAddress.unsafelyUnwrapped, b.baseAddress.unsafelyUnwrapped, common)
-    if result != 0 { return Int(result) }
-  }
-  return a.count - b.count
-}
 
 /// The first sixteen bytes of a key as a number that orders as the bytes do, missing ones as zero.
 struct KeyHead: BitwiseCopyable, Equatable {
@@ -132,7 +122,7 @@ struct KeyIndex {
     let slot = unsafe leaf.lowerBound(key, head, source)
     guard unsafe slot < leaf.count, unsafe leaf.heads[slot] == head else { return nil }
     let identifier = unsafe leaf.identifiers[slot]
-    return unsafe order(source.key(identifier), key) == 0 ? identifier : nil
+    return unsafe compareKeys(source.key(identifier), key) == 0 ? identifier : nil
   }
 
   /// The first place whose key is not smaller than `key`; `end` if there is none.
@@ -181,7 +171,7 @@ struct KeyIndex {
       if unsafe entry.head != head {
         isGreater = unsafe entry.head > head
       } else {
-        isGreater = unsafe order(source.key(entry.leaf.identifiers[0]), key) > 0
+        isGreater = unsafe compareKeys(source.key(entry.leaf.identifiers[0]), key) > 0
       }
       if isGreater { high = middle } else { low = middle }
     }
@@ -224,7 +214,7 @@ struct KeyIndex {
     let slot = unsafe leaf.lowerBound(key, head, source)
     if unsafe slot < leaf.count && leaf.heads[slot] == head {
       let found = unsafe leaf.identifiers[slot]
-      if unsafe order(source.key(found), key) == 0 { return found }
+      if unsafe compareKeys(source.key(found), key) == 0 { return found }
     }
     let place = unsafe insert(head, identifier, at: Position(leaf: index, slot: slot))
     unsafe hints[hint] = Int32(truncatingIfNeeded: place)
@@ -267,7 +257,7 @@ struct KeyIndex {
   ) -> Bool {
     let other = unsafe leaf.heads[slot]
     if other != head { return head > other }
-    return unsafe order(key, source.key(leaf.identifiers[slot])) > 0
+    return unsafe compareKeys(key, source.key(leaf.identifiers[slot])) > 0
   }
 
   /// Returns the leaf that has it now.
@@ -398,7 +388,7 @@ private struct Leaf: BitwiseCopyable {
       if other != head {
         isSmaller = other < head
       } else {
-        isSmaller = unsafe order(source.key(identifiers[middle]), key) < 0
+        isSmaller = unsafe compareKeys(source.key(identifiers[middle]), key) < 0
       }
       if isSmaller { low = middle + 1 } else { high = middle }
     }

@@ -308,7 +308,7 @@ extension LockTable {
 func overlap(_ a: KeyRange, _ b: KeyRange) -> Bool {
   func precedes(_ end: [UInt8]?, _ start: [UInt8]) -> Bool {
     guard let end else { return false }
-    return unsafe end.withUnsafeBytes { end in unsafe start.withUnsafeBytes { unsafe order(end, $0) <= 0 } }
+    return unsafe end.withUnsafeBytes { end in unsafe start.withUnsafeBytes { unsafe compareKeys(end, $0) <= 0 } }
   }
   return !precedes(a.upper, b.lower) && !precedes(b.upper, a.lower)
 }

@@ -123,7 +123,7 @@ struct StagedParts {
     var hasOld = try old.next()
     var hasNew = try new.next()
     while hasOld || hasNew {
-      let comparison = !hasOld ? 1 : !hasNew ? -1 : unsafe order(old.key, new.key)
+      let comparison = !hasOld ? 1 : !hasNew ? -1 : unsafe compareKeys(old.key, new.key)
       if comparison > 0 {
         batch.delete(unsafe staged.prefix + Array(new.key))
         if batch.estimatedSizeBytes >= Self.partSizeBytes { try commit() }

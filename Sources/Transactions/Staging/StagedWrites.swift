@@ -127,7 +127,7 @@ final class StagedWrites: @unchecked Sendable {
     guard greatest != nil else { return }
     recent = nil
     let space = unsafe Self.space(key)
-    if let known = greatest?[space], unsafe known.withUnsafeBytes({ unsafe order($0, key) >= 0 }) { return }
+    if let known = greatest?[space], unsafe known.withUnsafeBytes({ unsafe compareKeys($0, key) >= 0 }) { return }
     greatest?[space] = unsafe Array(key)
     if (greatest?.count ?? 0) > Self.mostSpaces { greatest = nil }
   }
@@ -138,7 +138,7 @@ final class StagedWrites: @unchecked Sendable {
     let space = unsafe Self.space(key)
     if recent?.space != space { recent = (space, greatest[space]) }
     guard let known = recent?.greatest else { return false }
-    return unsafe known.withUnsafeBytes { unsafe order(key, $0) <= 0 }
+    return unsafe known.withUnsafeBytes { unsafe compareKeys(key, $0) <= 0 }
   }
 
   /// Whether there may be records in `range`.

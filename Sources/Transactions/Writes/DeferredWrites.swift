@@ -101,7 +101,7 @@ struct DeferredWrites {
       }
       let writes = unsafe self.writes
       unsafe sorter.sort { a, b in
-        let result = unsafe order(writes.pointer(Int(a)).pointee.key, writes.pointer(Int(b)).pointee.key)
+        let result = unsafe compareKeys(writes.pointer(Int(a)).pointee.key, writes.pointer(Int(b)).pointee.key)
         return result == 0 ? a < b : result < 0
       }
       let prefix = unsafe spaces[space]

@@ -24,8 +24,8 @@ struct KeyGap {
   /// Whether `key` lies in it, where nothing later than `newest` is committed.
   @inline(__always)
   mutating func covers(_ key: UnsafeRawBufferPointer, newest: Version) -> Bool {
-    guard version == newest, unsafe lower.withUnsafeBytes({ unsafe order($0, key) <= 0 }) else { return false }
-    if let upper, unsafe upper.withUnsafeBytes({ unsafe order(key, $0) >= 0 }) { return false }
+    guard version == newest, unsafe lower.withUnsafeBytes({ unsafe compareKeys($0, key) <= 0 }) else { return false }
+    if let upper, unsafe upper.withUnsafeBytes({ unsafe compareKeys(key, $0) >= 0 }) { return false }
     uses += 1
     return true
   }

@@ -85,7 +85,7 @@ extension Transaction {
   ) throws(TransactionError) {
     unsafe try checkWritable(start, 0)
     unsafe try checkWritable(end, 0)
-    guard unsafe order(start, end) < 0 else { return }
+    guard unsafe compareKeys(start, end) < 0 else { return }
     let snapshot = try currentSnapshot()
     let range = unsafe KeyRange(lower: Array(start), upper: Array(end))
     do throws(TransactionError) {

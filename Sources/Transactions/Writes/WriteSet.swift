@@ -69,7 +69,7 @@ struct RangeDeletion: BitwiseCopyable {
 
   @inline(__always)
   func contains(_ key: UnsafeRawBufferPointer) -> Bool {
-    unsafe order(startBytes, key) <= 0 && order(key, endBytes) < 0
+    unsafe compareKeys(startBytes, key) <= 0 && compareKeys(key, endBytes) < 0
   }
 }
 
@@ -188,7 +188,7 @@ struct WriteSet {
     guard unsafe recent < entries.count else { return nil }
     let entry = unsafe entries.pointer(recent)
     guard unsafe Int(entry.pointee.keyCount) == key.count else { return nil }
-    return unsafe order(entry.pointee.keyBytes, key) == 0 ? recent : nil
+    return unsafe compareKeys(entry.pointee.keyBytes, key) == 0 ? recent : nil
   }
 
   /// The entry of `key`, which is added when it is missing.
@@ -326,13 +326,13 @@ struct WriteSet {
   mutating func deleteRange(
     _ start: UnsafeRawBufferPointer, _ end: UnsafeRawBufferPointer, _ arena: inout Arena
   ) {
-    guard unsafe order(start, end) < 0 else { return }
+    guard unsafe compareKeys(start, end) < 0 else { return }
     unsafe sequence &+= 1
     var position = unsafe index.lowerBound(start, in: entries)
     while unsafe !index.isEnd(position) {
       let identifier = unsafe Int(index.identifier(at: position))
       let entry = unsafe entries.pointer(identifier)
-      guard unsafe order(entry.pointee.keyBytes, end) < 0 else { break }
+      guard unsafe compareKeys(entry.pointee.keyBytes, end) < 0 else { break }
       if unsafe entry.pointee.kind != WriteEntry.none {
         unsafe set(identifier, WriteEntry.none, UnsafeRawBufferPointer(start: nil, count: 0), sequence)
       }
@@ -534,7 +534,8 @@ struct WriteSet {
     while unsafe !index.isEnd(position) {
       let entry = unsafe entries.pointer(Int(index.identifier(at: position)))
       // Every node applies them in this order.
-      unsafe check(last.map { unsafe order($0, entry.pointee.keyBytes) >= 0 } ?? false ? "a batch's keys descend" : nil)
+      unsafe check(
+        last.map { unsafe compareKeys($0, entry.pointee.keyBytes) >= 0 } ?? false ? "a batch's keys descend" : nil)
       unsafe last = unsafe entry.pointee.keyBytes
       if unsafe entry.pointee.kind != WriteEntry.none {
         unsafe output.append(unsafe entry.pointee.kind)

@@ -9,6 +9,7 @@
 
 enum ShapeItems {
   fileprivate static let lastLevel: UInt8 = 64
+  private static let (pointLevels, allLevels) = ([0, lastLevel], Array(0...lastLevel))
 
   static func takes(_ type: TypeID) -> Bool { type == .point || type == .box || type == .circle || type == .polygon }
 
@@ -39,7 +40,7 @@ enum ShapeItems {
     let reach = distance + 4 * Plane.epsilon + size * 1e-12
     return .shapes(
       ShapeSearch(
-        levels: column == .point ? [0, lastLevel] : Array(0...lastLevel),
+        levels: column == .point ? pointLevels : allLevels,
         x: place(box.low.x - reach)...place(box.high.x + reach),
         y: place(box.low.y - reach)...place(box.high.y + reach)))
   }
@@ -51,10 +52,11 @@ enum ShapeItems {
   }
 
   fileprivate static func item(_ level: UInt8, _ corner: UInt128, behind prefix: [UInt8] = []) -> [UInt8] {
-    var item = prefix
+    var item: [UInt8] = []
     item.reserveCapacity(prefix.count + 18)
+    item += prefix
     item.append(level)
-    for index in 0..<16 { item.append(UInt8(truncatingIfNeeded: corner >> (120 - 8 * index))) }
+    unsafe withUnsafeBytes(of: corner.bigEndian) { unsafe item.append(contentsOf: $0) }
     return item
   }
 
@@ -110,19 +112,18 @@ package struct ShapeSearch: Sendable {
     }
   }
 
-  /// More squares leave out more entries, and each is a seek.
-  private static let mostSquares: UInt64 = 9
-
-  package func area(_ level: UInt8) -> Area {
+  /// - Parameter isSparse: whether few entries are expected. More squares leave out more entries, and each is a seek.
+  package func area(_ level: UInt8, isSparse: Bool = false) -> Area {
+    let mostSquares: UInt64 = isSparse ? 4 : 9
     let reach = level == 0 ? 0 : UInt64.max >> (64 - level)
     let isAll = level == ShapeItems.lastLevel
     let (left, right) = (x.lowerBound - min(reach, x.lowerBound), isAll ? .max : x.upperBound)
     let (bottom, top) = (y.lowerBound - min(reach, y.lowerBound), isAll ? .max : y.upperBound)
     var area = Area(offset: prefix.count + 1, low: ShapeItems.woven(left, bottom), high: ShapeItems.woven(right, top))
     var shift = max(0, 60 - max(right - left, top - bottom).leadingZeroBitCount)
-    while (right >> shift - left >> shift + 1) * (top >> shift - bottom >> shift + 1) > Self.mostSquares { shift += 1 }
+    while (right >> shift - left >> shift + 1) * (top >> shift - bottom >> shift + 1) > mostSquares { shift += 1 }
     var squares: [UInt128] = []
-    squares.reserveCapacity(Int(Self.mostSquares))
+    squares.reserveCapacity(Int(mostSquares))
     for column in left >> shift...right >> shift {
       for row in bottom >> shift...top >> shift { squares.append(ShapeItems.woven(column << shift, row << shift)) }
     }

@@ -29,7 +29,7 @@ package struct ArrayView {
     self.bytes = bytes
     element = TypeID(bytes.load(0, as: UInt32.self))
     dimensions = Int(bytes[4])
-    storage = element.info.storage
+    storage = TypeTable.storage(of: element)
     guard dimensions <= 6, bytes.count >= 8 + 8 * dimensions else { throw ArrayView.damaged() }
     var n = dimensions == 0 ? 0 : 1
     for d in 0..<dimensions {
@@ -203,7 +203,7 @@ package enum ArrayBuilder {
     guard values.count <= elementLimit else {
       throw SQLError(.programLimit, "array size exceeds the maximum allowed (\(elementLimit))")
     }
-    let storage = element.info.storage
+    let storage = TypeTable.storage(of: element)
     try StatementMemory.require(values.count * (storage.fixedSize ?? 16))
     var buffer = ByteBuffer(capacity: 24 + values.count * (storage.fixedSize ?? 16))
     let hasNull = values.contains { $0.isNull }

@@ -137,7 +137,7 @@ package enum KeyCodec {
       buffer.append(0 as UInt8)
     case _ where type.isRecord: appendRecord(value, &buffer)
     default:
-      switch type.info.storage {
+      switch TypeTable.storage(of: type) {
       case .oid: buffer.append(big: UInt32(truncatingIfNeeded: value.int))
       case _ where RangeType.of(type)?.id == type: RangeSet.appendKey(value, &buffer)
       default: appendArray(value, &buffer)
@@ -223,8 +223,8 @@ package enum KeyCodec {
 
   /// How many bytes a descending column's value has.
   private static func inverseLength(_ key: Bytes, _ offset: Int, _ type: TypeID) throws(SQLError) -> Int {
-    if type.info.storage == .fixed16 { return 16 }
-    switch type.info.storage {
+    if TypeTable.storage(of: type) == .fixed16 { return 16 }
+    switch TypeTable.storage(of: type) {
     case .bool: return 1
     case .int16: return 2
     case .int32, .oid, .float32: return 4

@@ -208,21 +208,37 @@ package struct RowLayout: Sendable {
   @unsafe @inlinable package func decode(
     _ bytes: Bytes, into output: UnsafeMutablePointer<Value>
   ) throws(SQLError) {
-    // The common row: all columns, none null, narrow ends. Everything else goes the general way.
-    guard bytes.count >= 3 &+ fixedSize &+ variableCount &* 2, unsafe bytes.start.load(as: UInt8.self) == 1,
-      unsafe Int(UInt16(littleEndian: bytes.start.loadUnaligned(fromByteOffset: 1, as: UInt16.self))) == storedCount
-    else {
-      try unsafe decodeGenerally(bytes, into: output)
-      return
-    }
-    let fixed = unsafe bytes.start + 3
+    // The common row: all columns, none null, narrow ends.
+    guard unsafe isWhole(bytes, flags: 1, fixedStart: 3) else { return try unsafe decodeGenerally(bytes, into: output) }
+    try unsafe decodeWhole(bytes, hasNulls: false, into: output)
+  }
+
+  /// Whether a row has just these flags, and all columns.
+  @unsafe @inlinable @inline(__always) func isWhole(_ bytes: Bytes, flags: UInt8, fixedStart: Int) -> Bool {
+    unsafe bytes.count >= fixedStart &+ fixedSize &+ variableCount &* 2 && bytes.start.load(as: UInt8.self) == flags
+      && Int(UInt16(littleEndian: bytes.start.loadUnaligned(fromByteOffset: 1, as: UInt16.self))) == storedCount
+  }
+
+  /// Where the fixed section begins behind a bitmap.
+  @inlinable @inline(__always) var fixedStartWithNulls: Int { 3 &+ (storedCount &+ 7) >> 3 }
+
+  @unsafe @inlinable @inline(__always) func decodeWhole(
+    _ bytes: Bytes, hasNulls: Bool, into output: UnsafeMutablePointer<Value>
+  ) throws(SQLError) {
+    let fixedStart = hasNulls ? fixedStartWithNulls : 3
+    let fixed = unsafe bytes.start + fixedStart
     let ends = unsafe fixed + fixedSize
-    let data = 3 &+ fixedSize &+ variableCount &* 2
+    let data = fixedStart &+ fixedSize &+ variableCount &* 2
     var index = 0
     while index < count {
       let entry = unsafe entries[index]
       let place = Int(entry.place)
       let target = unsafe outputs[index]
+      index &+= 1
+      if hasNulls, unsafe bytes.start.load(fromByteOffset: 3 &+ target >> 3, as: UInt8.self) &>> (target & 7) & 1 != 0 {
+        unsafe output[target] = .sqlNull
+        continue
+      }
       switch entry.storage {
       case .int32:
         unsafe output[target] = Value(
@@ -252,13 +268,15 @@ package struct RowLayout: Sendable {
           Double(Float(bitPattern: UInt32(littleEndian: fixed.loadUnaligned(fromByteOffset: place, as: UInt32.self)))))
       case .fixed16: unsafe output[target] = Value(Bytes(start: fixed + place, count: 16))
       }
-      index &+= 1
     }
   }
 
   @unsafe @usableFromInline @inline(never) func decodeGenerally(
     _ bytes: Bytes, into output: UnsafeMutablePointer<Value>
   ) throws(SQLError) {
+    if unsafe isWhole(bytes, flags: 0x11, fixedStart: fixedStartWithNulls) {
+      return try unsafe decodeWhole(bytes, hasNulls: true, into: output)
+    }
     let view = try RowView(bytes, layout: layout)
     for column in columns { unsafe output[column] = try view.value(column, layout) }
   }

@@ -201,7 +201,7 @@ package enum TypeCategory: UInt8, Sendable {
   }
 
   package var info: TypeInfo { id.info }
-  package var storage: StorageClass { id.info.storage }
+  package var storage: StorageClass { TypeTable.storage(of: id) }
   package var element: TypeID? { id.info.element }
   package var isArray: Bool { id.info.category == .array && id.info.element != nil }
 
@@ -306,6 +306,12 @@ package enum TypeTable {
     }
     return places
   }()
+  /// The same as `info(id).storage`, without a copy of all that: keys and arrays ask with every value.
+  static func storage(of id: TypeID) -> StorageClass {
+    guard id.rawValue < storages.count, let storage = storages[Int(id.rawValue)] else { return info(id).storage }
+    return storage
+  }
+  private static let storages: [StorageClass?] = places.map { $0 < 0 ? nil : all[Int($0)].storage }
   private static let unknownInfo = byID[.unknown]!
 
   /// The type that SQL calls `name`: pg_type's name or a spelling such as `integer`, `double precision`, `decimal`.

@@ -127,7 +127,7 @@ package struct StableHash {
       }
       return result
     default:
-      if type.info.storage == .oid { return word(UInt32(truncatingIfNeeded: value.int), seed: seeded) }
+      if TypeTable.storage(of: type) == .oid { return word(UInt32(truncatingIfNeeded: value.int), seed: seeded) }
       if let set = type.info.category == .range ? try? RangeSet(value) : nil {
         let parts = set.spans.isEmpty && type == set.type.id ? [nil] : set.spans.map(Optional.some)
         let hashes = parts.compactMap { range($0, set.type, seed: seed) }

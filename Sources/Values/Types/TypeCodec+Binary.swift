@@ -44,7 +44,7 @@ extension TypeCodec {
       buffer.append(value.bytes.isEmpty ? 0 : value.bytes[0])
     case _ where type.isEnumeration: try TypeScope.write(value, type, into: &buffer)
     default:
-      switch type.info.storage {
+      switch TypeTable.storage(of: type) {
       case .int16: buffer.append(big: Int16(truncatingIfNeeded: value.int))
       case .int32: buffer.append(big: Int32(truncatingIfNeeded: value.int))
       case .oid: buffer.append(big: UInt32(truncatingIfNeeded: value.int))
@@ -236,7 +236,7 @@ extension TypeCodec {
     case .record: throw anonymousInput
     default: break
     }
-    switch type.info.storage {
+    switch TypeTable.storage(of: type) {
     case .int16:
       try size(2)
       return Value(Int64(try big(bytes, 0, Int16.self)))

@@ -42,6 +42,22 @@ import Testing
     #expect(compared > 100)
   }
 
+  @Test(arguments: [
+    "t LIKE 'a%'", "t LIKE 'abcdefgh%'", "t LIKE 'abcdefgh1%'", "t LIKE 'abcdefghi2%'", "t LIKE 'a%1'", "t ~ '^é'",
+    "t ~* '^1A'", "t ILIKE 'AB%'", "starts_with(t, 'abcdefg')", "t NOT LIKE 'a%'", "t LIKE '1%'",
+    "t::varchar ~ '^ab?$'",
+  ])
+  func patternsAreCountedByHowTextsBegin(_ condition: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t AS SELECT (ARRAY['', 'a', 'ab', 'abcdefg', 'abcdefgh', 'abcdefghi', 'é', '1a', '1A', 'b'])[i % 11]
+        || (ARRAY['', '1', '2'])[i % 3 + 1] AS t FROM generate_series(1, 230) i; ANALYZE t
+      """)
+    let count = try #require(Int(session.lines("SELECT count(*) FROM t WHERE \(condition)")[1]))
+    #expect(count > 2 && estimate(session, condition) == count)
+  }
+
   @Test func aNewSampleHasNewColumns() throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t AS SELECT i % 4 AS a FROM generate_series(1, 200) i; ANALYZE t")

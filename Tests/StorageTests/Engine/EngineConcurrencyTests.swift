@@ -48,6 +48,14 @@ import Testing
       }
       guard value ?? 0 == expected(index, snapshot) else { return false }
     }
+    let indexes = (0..<Lookups.mostKeys).map { _ in random.below(keyCount) }
+    let lookups = KeptLookups(indexes.map(key))
+    engine.lookUp(lookups.all, at: hold.version)
+    for (place, index) in indexes.enumerated() where lookups.all.hasAnswer(place, at: hold.version) {
+      guard lookups.all.value(place)?.loadUnaligned(as: UInt64.self) ?? 0 == expected(index, snapshot) else {
+        return false
+      }
+    }
     if random.oneIn(3) { pin.reset() }
     return true
   }

@@ -20,6 +20,8 @@ final class EngineDriver {
   var hasRangeDeletions = true
   /// Whether some transactions are staged before they commit.
   var stagesWrites = false
+  /// The keys of `compareLookups`.
+  var lookedUp = (all: 0, answered: 0)
 
   /// Sizes at which every edge is reached: memtables of a few groups, blocks of a few entries, tables of a few blocks.
   static func smallOptions(memtableSizeBytes: Int) -> EngineOptions {
@@ -155,6 +157,40 @@ final class EngineDriver {
     #expect(try engine.entries(range, at: snapshot, .reverse) == expected.reversed(), "\(range) at \(snapshot)")
     try compareSeeks(expected, range, at: snapshot)
     try compareBatches(expected, range, at: snapshot)
+    // What these draw is drawn again: the seeds are chosen for the histories that they give.
+    let before = random
+    defer { random = before }
+    compareLookups(at: snapshot)
+    try compareMoves(at: snapshot)
+  }
+
+  /// Keys from anywhere, or near each other; there and not.
+  private func compareLookups(at snapshot: Version) {
+    var keys = (0...random.below(Lookups.mostKeys)).map { _ in key() }
+    if random.oneIn(2) {
+      keys = Array(((0..<60).map { _ in key() }).sorted(by: precedes).dropFirst(random.below(44)).prefix(keys.count))
+    }
+    let lookups = KeptLookups(keys)
+    engine.lookUp(lookups.all, at: snapshot)
+    lookedUp.all += keys.count
+    for (place, key) in keys.enumerated() where lookups.all.hasAnswer(place, at: snapshot) {
+      lookedUp.answered += 1
+      #expect(lookups.all.value(place).map(Array.init) == model.get(key, at: snapshot), "\(key) at \(snapshot)")
+      #expect(!lookups.all.hasAnswer(place, at: snapshot.advanced(by: 1)))
+    }
+  }
+
+  /// One cursor for range after range.
+  private func compareMoves(at snapshot: Version) throws {
+    let cursor = try engine.makeCursor(KeyRange(key: key()), at: snapshot)
+    for _ in 0..<6 {
+      let lower = key()
+      let range = KeyRange(lower: lower, upper: random.oneIn(4) ? key() : lower + [random.oneIn(2) ? 0 : 255])
+      guard cursor.move(to: range) else { continue }
+      var found: [VersionedModel.Entry] = []
+      while try cursor.next() { found.append(cursor.entry) }
+      #expect(found == model.scan(range, at: snapshot), "\(range) at \(snapshot)")
+    }
   }
 
   /// Many rows at a time, after some one by one or after a seek; each batch is looked at when it is whole.

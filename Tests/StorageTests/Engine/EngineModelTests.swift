@@ -41,6 +41,7 @@ import Testing
     }
     let statistics = driver.engine.statistics
     #expect(statistics.compaction.merges > 0 && statistics.runs > 0)
+    #expect(driver.lookedUp.answered > driver.lookedUp.all / (shape.hasRangeDeletions || shape.stagesWrites ? 50 : 2))
   }
 
   /// Ends only when every version that it could see is gone from tables, and nothing else is.

@@ -125,6 +125,21 @@ extension EngineCursor {
   var entry: VersionedModel.Entry { .init(key: Array(key), value: Array(value), version: version) }
 }
 
+/// Lookups with the memory of their keys.
+final class KeptLookups {
+  let all = Lookups()
+
+  init(_ keys: [[UInt8]]) {
+    for key in keys {
+      let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: key.count, alignment: 1)
+      copy.copyBytes(from: key)
+      all.add(UnsafeRawBufferPointer(copy))
+    }
+  }
+
+  deinit { for place in 0..<all.count { all.key(place).deallocate() } }
+}
+
 /// Keys that collide, nest, share long prefixes, and differ only in length or zero bytes.
 struct AwkwardKeys {
   let prefixes: [[UInt8]]
