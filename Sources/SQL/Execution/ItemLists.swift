@@ -180,7 +180,7 @@ final class ItemLists {
       }
       rows.append(try IndexEntry.rowKey(unsafe Bytes(batch.value(place)), key: key, table: table, in: keys))
     }
-    areaEntries &+= count
+    if area != nil { areaEntries &+= count }
     if count > 0 { cursor.taken = count }
     return count > 0
   }

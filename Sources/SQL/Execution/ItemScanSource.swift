@@ -86,8 +86,10 @@ final class ItemScanSource: TableSource {
   /// Takes the next rows of the stream; false at its end.
   private func readOn() throws(SQLError) -> Bool {
     forgetRows()
-    // Intervals may have a row or two each: more at a time are fetched more quickly.
-    while found.count < ahead.reach, stream != nil {
+    // Intervals may have a row or two each: more at a time are fetched more quickly. But an interval that is read in vain
+    // is a conflict without a reason.
+    let wanted = unsafe transaction.isolation == .serializable ? 1 : ahead.reach
+    while found.count < wanted, stream != nil {
       if try !lists.readOn(&stream!, into: &found) { stream = nil }
     }
     return !found.isEmpty

@@ -27,6 +27,7 @@ final class NearestSource: TableSource {
   private let keys = Arena(initialBytes: 4096)
   private var seen: Set<[UInt8]> = []
   private var newlySeen = 0
+  /// Never begun anew: all rows that a search finds are wanted.
   private var ahead = RowsAhead()
   /// Rows that pass the filter and are not given yet. Of `far` ones, which are not sorted, none is nearer than a `waiting` one.
   private var waiting: ArraySlice<Row> = []

@@ -41,6 +41,7 @@ struct RowsAhead {
     }
     // There are places only behind `lookUp`.
     let (lookups, index) = (unsafe sought.unsafelyUnwrapped.lookups, place &- places.lowerBound)
+    assert(unsafe Bytes(lookups.key(index)).equals(key), "the list has changed without `forgetList`")
     return unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(index, of: lookups) }
       .map { unsafe Bytes($0) }
   }

@@ -7,8 +7,26 @@ struct PlanRecord {
   /// `CTE x`, `SubPlan 1`, for the first operator of one.
   let heading: String?
   let node: PlanNode
-  let measured: InstrumentedSource?
+  let measure: Measure?
   var details: [(label: String, text: String)] = []
+
+  /// What ANALYZE found: rows and milliseconds are those of an average loop.
+  struct Measure {
+    var loops = 0
+    var rows = 0
+    var startup = PlanPrinter.milliseconds(0)
+    var total = PlanPrinter.milliseconds(0)
+  }
+}
+
+extension PlanRecord.Measure {
+  init(_ source: InstrumentedSource) {
+    let count = max(1, source.loops)
+    self.init(
+      loops: source.loops, rows: Int((Double(source.rows) / Double(count)).rounded(.toNearestOrEven)),
+      startup: PlanPrinter.milliseconds(source.firstNanoseconds / Int64(count)),
+      total: PlanPrinter.milliseconds(source.nanoseconds / Int64(count)))
+  }
 }
 
 extension PlanPrinter {
@@ -42,16 +60,13 @@ extension PlanPrinter {
       properties.append(("Total Cost", .word(fixed(record.node.cost))))
       properties.append(("Plan Rows", .word("\(PlanPrinter.count(record.node.rows))")))
     }
-    if let measured = record.measured {
-      let loops = max(1, measured.loops)
+    if let measure = record.measure {
       if timing {
-        let first = PlanPrinter.milliseconds(measured.firstNanoseconds / Int64(loops))
-        properties.append(("Actual Startup Time", .word(first)))
-        let total = PlanPrinter.milliseconds(measured.nanoseconds / Int64(loops))
-        properties.append(("Actual Total Time", .word(total)))
+        properties.append(("Actual Startup Time", .word(measure.startup)))
+        properties.append(("Actual Total Time", .word(measure.total)))
       }
-      properties.append(("Actual Rows", .word("\(measured.rows / loops)")))
-      properties.append(("Actual Loops", .word("\(measured.loops)")))
+      properties.append(("Actual Rows", .word("\(measure.rows)")))
+      properties.append(("Actual Loops", .word("\(measure.loops)")))
     }
     for (label, text) in record.details {
       properties.append((label, label.hasSuffix("Key") ? .texts([text]) : .text(text)))

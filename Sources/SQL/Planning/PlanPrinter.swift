@@ -16,6 +16,8 @@ struct PlanPrinter {
   /// What the lines say, for EXPLAIN (FORMAT JSON).
   var records: [PlanRecord] = []
   private var heading: String?
+  /// The statement was run, and the subquery that is printed was not.
+  private var isUnreached = false
   /// What the members of a table are called, by their scans: `t_1`, `t_2`, ….
   private var memberNames: [Int: String] = [:]
   private var memberCounts: [String: Int] = [:]
@@ -62,7 +64,11 @@ struct PlanPrinter {
       noteSubqueries(subquery.columns)
       heading = "\(subquery.isConstant ? "InitPlan" : "SubPlan") \(index + 1)"
       output.append("  \(heading!)")
+      // A subquery gets its operators when it is first asked.
+      isUnreached = !instruments.isEmpty
+      subquery.plan.visit { if instrument($0) != nil { isUnreached = false } }
       emit(subquery.plan, 2, "->  ")
+      isUnreached = false
       // Whether it comes to that, only running tells.
       guard let keys = subquery.keys, instrument(keys.plan) != nil else { continue }
       heading = "hashed SubPlan \(index + 1)"
@@ -109,6 +115,7 @@ struct PlanPrinter {
       case .merge: "Merge"
       }
     noteSubqueries(modification.lateExpressions)
+    noteSubqueries(modification.bound.checks.map(\.condition) + modification.bound.policies.map(\.condition))
     let name = modification.bound.table.name
     let alias = modification.bound.alias == name ? "" : " \(modification.bound.alias)"
     line(depth, "", "\(verb) on \(name)\(alias)", modification.source, nil)
@@ -132,23 +139,16 @@ struct PlanPrinter {
   private mutating func line(
     _ depth: Int, _ arrow: String, _ text: String, _ node: PlanNode, _ measured: InstrumentedSource?
   ) {
-    records.append(PlanRecord(depth: depth, title: text, heading: heading, node: node, measured: measured))
+    let measure = measured.map(PlanRecord.Measure.init) ?? (isUnreached ? PlanRecord.Measure() : nil)
+    records.append(PlanRecord(depth: depth, title: text, heading: heading, node: node, measure: measure))
     heading = nil
     var text = indent(depth, arrow) + text
     if costs {
       text += "  (cost=\(fixed(node.startup))..\(fixed(node.cost)) rows=\(PlanPrinter.count(node.rows)))"
     }
-    if let measured {
-      if measured.loops == 0 {
-        text += " (never executed)"
-      } else {
-        let loops = Int64(measured.loops)
-        let time =
-          timing
-          ? "time=\(PlanPrinter.milliseconds(measured.firstNanoseconds / loops))..\(PlanPrinter.milliseconds(measured.nanoseconds / loops)) "
-          : ""
-        text += " (actual \(time)rows=\(measured.rows / measured.loops) loops=\(measured.loops))"
-      }
+    if let measure {
+      let time = timing ? "time=\(measure.startup)..\(measure.total) " : ""
+      text += measure.loops == 0 ? " (never executed)" : " (actual \(time)rows=\(measure.rows) loops=\(measure.loops))"
     }
     output.append(text)
   }
@@ -320,7 +320,11 @@ extension PhysicalOperator {
     case .append(let parts, _): parts.flatMap(\.columns)
     case .setOperation(let operation, _, _): operation.leftColumns + operation.rightColumns
     case .recursive(let recursive, _, _): recursive.initialColumns + recursive.stepColumns
-    default: []
+    case .scan(let plan): plan.scan.asOf.map { [$0] } ?? []
+    case .system(let scan): scan.keys.map(\.value)
+    case .oneRow, .empty, .filter, .gate, .nestedLoop, .hashJoin, .materialize, .distinct, .sort, .members, .common,
+      .working, .lock:
+      []
     }
   }
 }

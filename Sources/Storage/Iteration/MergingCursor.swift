@@ -83,7 +83,7 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
     build()
   }
 
-  /// `seek` for who reads range after range of one snapshot, forward. Mostly one source has all their keys, and a seek in any other
+  /// `seek` for who reads range after range forward, all in one snapshot. Mostly one source has all their keys, and a seek in any other
   /// shows how far around it has none: that source is left out of the ranges in between.
   func seek(from lower: UnsafeRawBufferPointer, before upper: UnsafeRawBufferPointer, at snapshot: Version)
     throws(StorageError)

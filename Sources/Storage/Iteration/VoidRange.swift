@@ -1,7 +1,7 @@
 internal import Encoding
 
-/// Keys of which one source has no entry that a snapshot could show; none at first. It has no memory but its own: an end that is
-/// too long is cut so that the range gets no wider.
+/// Keys of which one source has no entry that a snapshot could show; none at first. It has no memory but its own: a range whose
+/// beginning is too long is not taken, and an end is cut, which makes the range no wider.
 struct VoidRange {
   private static var mostBytes: Int { 64 }
 

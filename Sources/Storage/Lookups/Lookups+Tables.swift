@@ -70,7 +70,7 @@ private struct RunSearch {
 
   @inline(__always)
   private mutating func begin(_ lookup: UnsafeMutablePointer<Lookup>, in table: Table) {
-    guard let entry = unsafe table.root.seekIndex(lookup.pointee.key, version, seconds: table.rootSeconds) else {
+    guard let entry = unsafe table.root.seekIndex(lookup.pointee.key, version, tails: table.rootTails) else {
       return
     }
     guard let leaf = unsafe try? table.child(table.root, entry, ofRoot: true) else {

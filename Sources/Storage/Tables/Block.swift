@@ -208,7 +208,7 @@ package struct BlockView {
   ///
   /// An index of indexes spans several tables of SQL, so that its keys have little in common, and those of one table all have the
   /// same prefix.
-  func makeSecondPrefixes() -> UnsafePointer<UInt64>? {
+  func makeTails() -> UnsafePointer<UInt64>? {
     let made = unsafe UnsafeMutablePointer<UInt64>.allocate(capacity: restartCount)
     for index in unsafe 0..<restartCount {
       let found = unsafe entry(at: restartOffset(index))
@@ -224,9 +224,9 @@ package struct BlockView {
 
   /// The number of restarts that come before (key, version), or -1: damaged.
   ///
-  /// - Parameter seconds: see `makeSecondPrefixes`.
+  /// - Parameter tails: see `makeTails`.
   @inline(__always)
-  func restartsBefore(_ key: UnsafeRawBufferPointer, _ version: UInt64, seconds: UnsafePointer<UInt64>? = nil) -> Int {
+  func restartsBefore(_ key: UnsafeRawBufferPointer, _ version: UInt64, tails: UnsafePointer<UInt64>? = nil) -> Int {
     let common = unsafe commonPrefixLength
     let count = unsafe restartCount
     if common > 0 {
@@ -242,16 +242,16 @@ package struct BlockView {
     var low = unsafe lowerBound(target, from: 0)
     if unsafe low < count && restartPrefix(low) == target {
       var high = target == UInt64.max ? count : unsafe lowerBound(target &+ 1, from: low)
-      if let seconds = unsafe seconds {
-        let second = unsafe keyHead(key, after: common &+ 8)
+      if let tails = unsafe tails {
+        let tail = unsafe keyHead(key, after: common &+ 8)
         var length = high &- low
         while length > 0 {
           let half = length >> 1
-          let isBefore = unsafe seconds[low &+ half] < second
+          let isBefore = unsafe tails[low &+ half] < tail
           low = isBefore ? low &+ half &+ 1 : low
           length = isBefore ? length &- half &- 1 : half
         }
-        if unsafe low < high && seconds[low] != second { high = low }
+        if unsafe low < high && tails[low] != tail { high = low }
       }
       while low < high {
         let middle = (low &+ high) >> 1
@@ -285,10 +285,10 @@ package struct BlockView {
 
   /// In a block that restarts at every entry: the first entry at or after (key, version), or nil after the last.
   @inline(__always)
-  package func seekIndex(_ key: UnsafeRawBufferPointer, _ version: UInt64, seconds: UnsafePointer<UInt64>? = nil)
+  package func seekIndex(_ key: UnsafeRawBufferPointer, _ version: UInt64, tails: UnsafePointer<UInt64>? = nil)
     -> BlockEntry?
   {
-    let index = unsafe restartsBefore(key, version, seconds: seconds)
+    let index = unsafe restartsBefore(key, version, tails: tails)
     if index < 0 { return .damaged }
     guard unsafe index < restartCount else { return nil }
     return unsafe entry(at: restartOffset(index))

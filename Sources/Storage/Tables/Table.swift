@@ -42,8 +42,8 @@ package final class Table: @unchecked Sendable {
   private let disk: any Disk
   private let rootBlock: UnsafeMutablePointer<CachedBlock>
   let root: BlockView
-  /// See `BlockView.makeSecondPrefixes`.
-  let rootSeconds: UnsafePointer<UInt64>?
+  /// See `BlockView.makeTails`.
+  let rootTails: UnsafePointer<UInt64>?
   let footer: TableFooter
   private let reservedSizeBytes: Int
   private let isObsolete = Atomic<Bool>(false)
@@ -88,14 +88,15 @@ package final class Table: @unchecked Sendable {
       throw reader.damage(footer.root.offset, "root block (its arrays do not fit)")
     }
     unsafe root = unsafe view
-    unsafe rootSeconds = unsafe view.makeSecondPrefixes()
-    reservedSizeBytes = unsafe rootBlock.pointee.sizeBytes + Int(footer.rangeTombstones.sizeBytes)
+    unsafe rootTails = unsafe view.makeTails()
+    reservedSizeBytes =
+      unsafe rootBlock.pointee.sizeBytes + 8 * view.restartCount + Int(footer.rangeTombstones.sizeBytes)
     cache.reserve(reservedSizeBytes)
   }
 
   deinit {
     unsafe rootBlock.release()
-    unsafe rootSeconds?.deallocate()
+    unsafe rootTails?.deallocate()
     cache.reserve(-reservedSizeBytes)
     file.close()
     if isObsolete.load(ordering: .acquiring) { try? disk.remove(path) }
@@ -206,7 +207,7 @@ package final class Table: @unchecked Sendable {
   private func search(
     _ key: UnsafeRawBufferPointer, _ hash: UInt64?, _ version: Version, floor: UInt64, _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
-    guard let rootEntry = unsafe root.seekIndex(key, version.rawValue, seconds: rootSeconds) else {
+    guard let rootEntry = unsafe root.seekIndex(key, version.rawValue, tails: rootTails) else {
       return unsafe .absent
     }
     let leafChild = unsafe try child(root, rootEntry, ofRoot: true)

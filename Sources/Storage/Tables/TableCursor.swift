@@ -89,7 +89,7 @@ package final class TableCursor: @unsafe InternalCursor {
       return unsafe try seekInBlock(key, version.rawValue, restartsBefore: before)
     }
     unsafe isValid = false
-    unsafe rootIndex = unsafe table.root.restartsBefore(key, version.rawValue, seconds: table.rootSeconds)
+    unsafe rootIndex = unsafe table.root.restartsBefore(key, version.rawValue, tails: table.rootTails)
     guard unsafe rootIndex >= 0 else { throw rootDamage }
     guard unsafe rootIndex < table.root.restartCount else { return }
     guard try loadLeaf() else {

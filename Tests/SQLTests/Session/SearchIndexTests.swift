@@ -248,6 +248,25 @@ import Testing
     #expect(twins.helped >= 40)
   }
 
+  /// A scan that follows one to the end looks further ahead, but not where that would count as read.
+  @Test(arguments: [1, 100])
+  func shapesBehindALimitAreNotRead(_ limit: Int) throws {
+    let values = (0..<900).map { "point(\(100 + $0 % 30 * 5), \(100 + $0 / 30 * 5))" }
+    let twins = try Twins("point", index: "USING gist (v)", values, seed: 2)
+    let (reader, writer) = (twins.session, twins.database.session())
+    let said = reader.lines(
+      """
+      BEGIN; SELECT (SELECT count(*) FROM (SELECT id FROM found WHERE v <@ area LIMIT most) s)
+      FROM (VALUES (box '(199,199),(207,207)', 100), (box '(119,119),(137,137)', \(limit))) asked (area, most)
+      """)
+    #expect(said.last == "\(min(limit, 16))")
+    _ = writer.lines(
+      "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM found WHERE id = -1; INSERT INTO found VALUES (-2, '(136,136)'); COMMIT"
+    )
+    #expect(
+      reader.lines("INSERT INTO found VALUES (-1, NULL); COMMIT").contains { $0.contains("40001") } == (limit > 1))
+  }
+
   /// Whichever end stands first, and whichever way the index runs: no row is read beyond the narrowest.
   @Test(arguments: ["(v)", "(v DESC)"])
   func theNarrowestEndsCount(_ index: String) throws {
