@@ -261,7 +261,7 @@ import Testing
       """)
     #expect(said.last == "\(min(limit, 16))")
     _ = writer.lines(
-      "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM found WHERE id = -1; INSERT INTO found VALUES (-2, '(136,136)'); COMMIT"
+      "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM found WHERE id = -1; INSERT INTO found VALUES (-2, '(131,131)'); COMMIT"
     )
     #expect(
       reader.lines("INSERT INTO found VALUES (-1, NULL); COMMIT").contains { $0.contains("40001") } == (limit > 1))
