@@ -10,7 +10,7 @@ struct MemtableSearch {
 }
 
 extension MemtableTree {
-  /// Answers the open keys that it has an entry of; false where older sources must not be asked for the others.
+  /// Answers the open keys that it has an entry of; false where none is left, or a range deletion may hide the others.
   func lookUp(_ keys: SoughtKeys, _ searches: UnsafeMutablePointer<MemtableSearch>) -> Bool {
     if unsafe oldestVersion > keys.snapshot { return true }
     if unsafe hasRangeDeletions,

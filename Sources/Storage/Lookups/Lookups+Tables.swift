@@ -1,4 +1,3 @@
-internal import CSynod
 internal import Encoding
 internal import Platform
 
@@ -50,7 +49,7 @@ private struct RunSearch {
         unsafe $0.hasRangeDeletions
           && $0.rangeDeletions.concerns(from: keys.least, through: keys.greatest, at: keys.snapshot)
       }
-    // There are keys.
+    // `Engine.lookUp` begins no search without keys, so they have an address.
     let all = unsafe keys.all.baseAddress.unsafelyUnwrapped
     for place in unsafe keys.all.indices where unsafe all[place].state == .open {
       let key = unsafe all[place].key
@@ -90,6 +89,8 @@ private struct RunSearch {
     unsafe count &+= 1
   }
 
+  /// The steps: filter and leaf, the leaf's entry, the cache's bucket, the data block's arrays, its entries. 65 bytes are asked
+  /// for because that is two lines, over which the head of an entry may lie.
   mutating func finish() {
     let (index, version) = unsafe (index, version)
     unsafe each { search, table in

@@ -54,7 +54,7 @@ package final class Lookups {
     unsafe inTable.deallocate()
   }
 
-  /// Adds a key, whose bytes must last until `removeAll`.
+  /// Adds a key, whose bytes must last as long as it is searched or asked for.
   package func add(_ key: UnsafeRawBufferPointer) {
     precondition(count < Self.mostKeys)
     unsafe (all + count).initialize(to: Lookup(key: key))

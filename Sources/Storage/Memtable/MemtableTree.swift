@@ -89,7 +89,7 @@ struct MemtableTree {
     }
   }
 
-  /// The same in its leaf; nil where that no longer has `version`.
+  /// The same in its leaf; nil where the writer has changed that since `version`.
   @inline(__always)
   func record(near target: SeekTarget, in leaf: MemtableNode, _ version: UInt64) -> UInt32? {
     let index = unsafe leaf.keys(before: target, orEqual: false, base)

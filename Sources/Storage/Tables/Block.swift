@@ -206,8 +206,8 @@ package struct BlockView {
 
   /// For each restart the 8 bytes behind its search prefix, for the caller to deallocate; nil where entries make no sense.
   ///
-  /// An index of indexes spans several tables of SQL, so that its keys have little in common, and those of one table all have the
-  /// same prefix.
+  /// A root spans several tables of SQL, so that its keys have little in common, and those of one table mostly have the same
+  /// search prefix.
   func makeTails() -> UnsafePointer<UInt64>? {
     let made = unsafe UnsafeMutablePointer<UInt64>.allocate(capacity: restartCount)
     for index in unsafe 0..<restartCount {
