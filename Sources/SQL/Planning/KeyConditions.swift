@@ -190,12 +190,17 @@ enum KeyConditions {
     _ subject: TypedExpression, _ comparison: Intrinsic.Comparison, _ value: TypedExpression, conjunct: Int
   ) -> [KeyCondition] {
     let sides = comparison == .equal ? [true, false] : comparison.isLowerBound.map { [$0] } ?? []
+    let (column, other) = (subject.type.id, value.type.id)
+    // A scan may take one of an equality's two bounds without the other.
+    let isExact = comparison != .equal && ConvertedBounds.areExact(column: column, value: other)
+    // What is greater than a value is what `<=` leaves out.
+    let isStrict = isExact && (comparison == .less || comparison == .greater)
     return sides.compactMap { isLower in
-      ConvertedBounds.function(column: subject.type.id, value: value.type.id, isLower: isLower).map { function in
+      ConvertedBounds.function(column: column, value: other, isLower: isLower != isStrict).map { function in
         let bound = RangeBound(
-          expression: TypedExpression(.call(function, [value]), SQLType(subject.type.id)), inclusive: true)
+          expression: TypedExpression(.call(function, [value]), SQLType(column)), inclusive: !isStrict)
         return KeyCondition(
-          kind: isLower ? .lower(bound) : .upper(bound), subject: subject, conjunct: conjunct, isExact: false)
+          kind: isLower ? .lower(bound) : .upper(bound), subject: subject, conjunct: conjunct, isExact: isExact)
       }
     }
   }

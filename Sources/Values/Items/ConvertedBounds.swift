@@ -26,6 +26,11 @@ package enum ConvertedBounds {
     }
   }
 
+  /// Whether `function`'s bounds leave in no key that `>=` and `<=` do not let pass. An instant has no one place among local times.
+  package static func areExact(column: TypeID, value: TypeID) -> Bool {
+    column.isDay && (value == .date || value == .timestamp)
+  }
+
   /// Gives the timestamp or instant that a date or timestamp equals, and null where it equals none.
   package static func equal(_ source: TypeID, as target: TypeID) -> ScalarFunction {
     ScalarFunction(target == .timestamp ? "timestamp" : "timestamptz", [source], returns: target, .stable) {

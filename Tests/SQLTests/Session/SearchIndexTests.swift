@@ -215,6 +215,21 @@ import Testing
     #expect(twins.helped >= 40)
   }
 
+  /// A date or a timestamp has one place among the keys of each other type.
+  @Test(arguments: [("date", "timestamp"), ("timestamp", "date"), ("timestamptz", "date")], ["", "="])
+  func entriesBetweenDaysAreNotTestedAgain(_ types: (column: String, value: String), _ orEqual: String) throws {
+    let values = (0..<1000).map { "(timestamp '2000-01-01' + \($0) * interval '12 hours')::\(types.column)" }
+    var twins = try Twins(types.column, index: "(v DESC)", values, seed: 1)
+    for time in ["00:00", "12:00"] {
+      let ends = ["2000-02-01", "2000-02-05"].map { "(SELECT '\($0) \(time)'::\(types.value))" }
+      let query = "SELECT id FROM $ WHERE v >\(orEqual) \(ends[0]) AND v <\(orEqual) \(ends[1]) ORDER BY id"
+      twins.compare(query, seed: 1)
+      let plan = twins.session.lines("EXPLAIN " + query.replacing("$", with: "found"))
+      #expect(!plan.contains { $0.contains("Filter") }, "\(plan)")
+    }
+    #expect(twins.helped == 2)
+  }
+
   /// 02:30 of the night that has none is an hour after 01:30, and of the night that has two it is the later.
   @Test(arguments: [
     "v >= timestamptz '2024-03-31 01:15+00' AND v < '2024-04-01'",
