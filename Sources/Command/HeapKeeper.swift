@@ -6,12 +6,16 @@ internal import Platform
 /// second and statements are held to the first (Platform/ProcessMemory.swift).
 ///
 /// 1. What statements have freed stays in the heaps of the threads that took it, for the next: that is quick, and no harm while
-///    there is enough. Near the bound it is given back to the system.
+///    there is enough. It is given back to the system near the bound, and when much has not been needed for a second.
 /// 2. What was taken and never touched is in no memory: a prepared statement reserves more than it uses. The bound is wider by
 ///    so much. It widens slowly, since what was taken a moment ago is about to be touched, and narrows at once.
 struct HeapKeeper {
   private let bound: Int
   private var untouched = 0
+  /// The most that was seen taken since memory was given back, and for how long much less has been.
+  private var mostTaken = 0
+  private var spareMicroseconds: UInt32 = 0
+  private static let muchSizeBytes = 8 << 20
 
   static func start(bound: Int) {
     Thread.detachNewThread {
@@ -32,7 +36,11 @@ struct HeapKeeper {
     // 4% of the bound in a second.
     untouched = max(0, min(taken - resident, untouched + bound / 2560 * (isNear ? 1 : 10)))
     ProcessMemory.setBound(bound + untouched)
-    guard resident > bound / 2, resident - taken > bound / 8 else { return pause }
+    mostTaken = max(mostTaken, taken)
+    spareMicroseconds = mostTaken - taken > Self.muchSizeBytes ? spareMicroseconds + pause : 0
+    let isPressed = resident > bound / 2 && resident - taken > bound / 8
+    guard isPressed || spareMicroseconds >= 1_000_000 else { return pause }
+    (mostTaken, spareMicroseconds) = (taken, 0)
     synod_heap_trim()
     // What is in pieces cannot be given back, and looking for it takes time.
     return resident - Int(synod_resident_bytes()) > bound / 32 ? pause : 500_000

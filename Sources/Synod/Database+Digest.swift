@@ -66,7 +66,7 @@ extension Engine {
       unsafe piece.append(contentsOf: bytes)
       size += UInt64(bytes.count)
     }
-    let cursor = try makeCursor(KeyRange(lower: part.first), at: version)
+    let cursor = try makeCursor(KeyRange(lower: part.first), at: version, cacheUse: .borrow)
     while try cursor.next() {
       if size >= part.limitSizeBytes {
         close()

@@ -452,11 +452,11 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   ///
   /// - Parameter isRemembered: false where nothing that the transaction does depends on what is seen: for guesses.
   package func cursor(
-    _ range: KeyRange, reverse: Bool = false, isRemembered: Bool = true
+    _ range: KeyRange, reverse: Bool = false, isRemembered: Bool = true, cacheUse: CacheUse = .fill
   ) throws(TransactionError) -> TransactionCursor {
     try checkActive()
     _ = try currentSnapshot()
-    return try TransactionCursor(self, range, isReverse: reverse, isRemembered: isRemembered)
+    return try TransactionCursor(self, range, isReverse: reverse, isRemembered: isRemembered, cacheUse: cacheUse)
   }
 
   /// See `Engine.pieces`. Nil where the transaction has written to the range, which no cut would show, or the cuts cannot be read.

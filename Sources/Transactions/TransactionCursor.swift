@@ -49,7 +49,7 @@ package final class TransactionCursor {
   private var passedFrom: [UInt8]?
 
   init(
-    _ transaction: Transaction, _ range: KeyRange, isReverse: Bool, isRemembered: Bool = true
+    _ transaction: Transaction, _ range: KeyRange, isReverse: Bool, isRemembered: Bool, cacheUse: CacheUse
   ) throws(TransactionError) {
     self.transaction = transaction
     self.range = range
@@ -60,7 +60,7 @@ package final class TransactionCursor {
     } catch { throw .storage(error) }
     do throws(StorageError) {
       engineCursor = try transaction.manager.engine.makeCursor(
-        range, at: hold.version, direction: isReverse ? .reverse : .forward)
+        range, at: hold.version, direction: isReverse ? .reverse : .forward, cacheUse: cacheUse)
     } catch {
       transaction.manager.release(hold)
       throw .storage(error)

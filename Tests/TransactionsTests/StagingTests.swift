@@ -53,6 +53,23 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// The bound is reached once: from then on less is held.
+  @Test func laterStepsAreSmaller() throws {
+    let database = try Self.database(2 << 20)
+    let loader = try database.begin(.readCommitted)
+    var steps: [Int] = []
+    var version = database.engine.visibleVersion
+    for number in 1...1500 {
+      try Self.load(loader, ["k\(number)"], String(repeating: "v", count: 2000))
+      if database.engine.visibleVersion > version { steps.append(number) }
+      version = database.engine.visibleVersion
+    }
+    try #require(steps.count > 3)
+    #expect(zip(steps, steps.dropFirst()).allSatisfy { ($1 - $0) * 3 < steps[0] && $1 - $0 > 10 }, "\(steps)")
+    try loader.commit()
+    database.expectEmpty()
+  }
+
   @Test func aRollbackLeavesNothing() throws {
     let database = try Self.database()
     let loader = try database.begin(.readCommitted)

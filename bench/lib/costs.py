@@ -23,7 +23,11 @@ def costs(options):
     note = (
         "proportional set size of all its processes: freshly started, the most meanwhile, and 2 s after; PostgreSQL does not "
         "count what the kernel caches for it, and has 128 MB of buffers; SynodDB's cache may grow to 256 MB")
-    loads = (("32 clients of TPC-B", transactions), ("pgbench -i, whose COPY is one transaction", initialisation))
+    loads = (
+        ("32 clients of TPC-B", transactions),
+        # Caches and memtables fill with time.
+        ("32 clients of TPC-B, ten times as long", lambda world, server: transactions(world, server, longer=10)),
+        ("pgbench -i, whose COPY is one transaction", initialisation))
     for position, (bound, (label, load)) in enumerate((bound, load) for bound in (None, LEAST_MEMORY) for load in loads):
         found.append(cases.Case(
             "costs", "Memory of a server", label + (f", SynodDB with --memory {bound}" if bound else ""), position, cases.SQL,
@@ -40,10 +44,11 @@ def stalls(world, system, size, longer):
     return figures
 
 
-def transactions(world, server):
+def transactions(world, server, longer=1):
     """Its tables are there before the memory is watched."""
     cases.prepared(server, "pgbench", cases.make_pgbench(world))
-    return lambda: cases.pgbench(world, server, ["-b", "tpcb-like"], 4 if world.options.small else 32)
+    clients, longer = (4, 1) if world.options.small else (32, longer)
+    return lambda: cases.pgbench(world, server, ["-b", "tpcb-like"], clients, longer=longer)
 
 
 def initialisation(world, server):
@@ -73,7 +78,7 @@ def memory(world, system, load, bound):
         time.sleep(0 if world.options.small else 2)
         after = server.memory_bytes()
         megabyte = 1 << 20
-        speed = {"per_second": figures["per_second"]} if load is transactions else {}
+        speed = {"per_second": figures["per_second"]} if load is not initialisation else {}
         return {"rest_mb": rest / megabyte, "load_mb": max([after, *most]) / megabyte, "after_mb": after / megabyte, **speed}
     finally:
         server.stop()

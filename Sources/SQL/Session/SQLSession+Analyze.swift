@@ -27,7 +27,7 @@ extension SQLSession {
     var sample = RowSample()
     guard let transaction else { return }
     let cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(KeySpace.range(table.storage))
+      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow)
     }
     defer { cursor.close() }
     let row = ValueBuffer(table.columns.count)

@@ -21,6 +21,8 @@ internal import Synchronization
 // 2. A pinned block is not evicted (its memory would not come back): it goes once more round. If too many are pinned, the
 //    new block is not taken in, and lives only as long as its own pin.
 // 3. Blocks are immutable; a table's number is never used again, so no entry is ever stale.
+// 4. Blocks of tables that have gone are taken out (`forget`). Left to eviction they would fill the whole budget, however small
+//    the database is, and the much used ones would outlast blocks that are needed.
 
 /// Where blocks are found: buckets that are chains of blocks. Plain pointers, so that a search touches no reference count.
 @unsafe
@@ -110,6 +112,8 @@ package final class BlockCache: @unchecked Sendable {
   let index: BlockIndex
   private let reserved = Atomic<Int>(0)
   private let misses = Atomic<UInt64>(0)
+  /// Tables that have gone and may still have blocks here, and about how many steps it took to write them.
+  private let gone = Mutex<(numbers: Set<UInt64>, steps: UInt64)>(([], 0))
 
   /// - Parameter capacityBytes: the budget; 0 caches nothing.
   package init(capacityBytes: Int, shardCount: Int? = nil) {
@@ -169,6 +173,34 @@ package final class BlockCache: @unchecked Sendable {
     }
     unsafe epochs.retire(evicted)
     return isIn
+  }
+
+  /// Takes out the blocks of tables that have gone. That is a look at every block, so it waits until writing such tables has
+  /// cost as much. What a reader of an older set still reads of them is left to eviction.
+  func forget(_ tables: [TableMetadata]) {
+    guard !tables.isEmpty else { return }
+    let blockCount = statistics.blockCount
+    let numbers: Set<UInt64> = gone.withLock { gone in
+      for table in tables {
+        gone.numbers.insert(table.number)
+        gone.steps += table.entryCount + table.sizeBytes / 64
+      }
+      guard gone.steps >= blockCount else { return [] }
+      defer { gone = ([], 0) }
+      return gone.numbers
+    }
+    guard !numbers.isEmpty else { return }
+    for shard in shards {
+      let removed = unsafe shard.state.withLock { (state) -> BlockChain in
+        var removed = unsafe BlockChain()
+        unsafe state.remove(ofTables: numbers) { block in
+          unsafe unlink(block)
+          unsafe removed.append(block)
+        }
+        return unsafe removed
+      }
+      unsafe epochs.retire(removed)
+    }
   }
 
   /// Holds `count` bytes of the budget for memory outside the cache; negative to give back.

@@ -113,6 +113,30 @@ struct CacheQueues: ~Copyable {
     return true
   }
 
+  /// Takes out the blocks of some tables, pinned or not; the others keep their order.
+  mutating func remove(ofTables numbers: Set<UInt64>, _ body: (UnsafeMutablePointer<CachedBlock>) -> Void) {
+    func sift(_ queue: inout Fifo) -> (count: Int, sizeBytes: Int) {
+      var (kept, removed) = unsafe (Fifo(), (count: 0, sizeBytes: 0))
+      while let block = unsafe queue.pop() {
+        guard unsafe numbers.contains(block.pointee.table) else {
+          unsafe kept.push(block)
+          continue
+        }
+        removed.count += 1
+        removed.sizeBytes += unsafe Self.size(block)
+        unsafe block.pointee.queue = .none
+        unsafe body(block)
+      }
+      unsafe queue = unsafe kept
+      return removed
+    }
+    let (ofSmall, ofMain) = unsafe (sift(&small), sift(&main))
+    unsafe smallSizeBytes -= ofSmall.sizeBytes
+    unsafe mainSizeBytes -= ofMain.sizeBytes
+    unsafe mainCount -= ofMain.count
+    unsafe count -= ofSmall.count + ofMain.count
+  }
+
   /// Lets go of everything: the cache ends.
   mutating func releaseAll() {
     while let block = unsafe small.pop() { unsafe block.release() }

@@ -152,7 +152,7 @@ extension TableStore {
     let cursor = MergingCursor(
       inputs.map { tables in
         let run = TableRun(tables)
-        return (cursor: LevelCursor(run, fillsCache: false), newestVersion: run.maximumVersion)
+        return (cursor: LevelCursor(run, cacheUse: .bypass), newestVersion: run.maximumVersion)
       })
     try cursor.seekToFirst()
     var count: UInt64 = 0

@@ -47,9 +47,9 @@ extension Engine {
     var builder = RangeDeletionBuilder()
     for deletions in memtable.rangeDeletions { builder.add(deletions) }
     var filter = FlushFilter(horizon, builder.build())
-    // What is staged is read once, by the flush that takes it in; the rows that come of it are read by queries.
-    let isStaging = waiting.staged.isEmpty && memtable.hasKey(beginningWith: unsafe StagedWrite.space)
-    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache && !isStaging)
+    // What is staged is read once, by the flush that takes it in; and a load says nothing of what will be asked for.
+    let isOfLoad = !waiting.staged.isEmpty || memtable.hasStaged
+    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache && !isOfLoad)
     let tables: [TableMetadata]
     do throws(StorageError) {
       let staged = try waiting.staged.isEmpty ? nil : TakenWrites(waiting.staged, self)

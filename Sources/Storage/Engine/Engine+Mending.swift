@@ -40,9 +40,9 @@ extension Engine {
       sources.append((.memtable(MemtableCursor(memtable)), memtable.newestVersion))
     }
     for interval in holder.state.staged.joined() where interval.version <= question.newest {
-      sources.append((.taken(TakenCursor(interval, in: holder.state)), interval.version))
+      sources.append((.taken(TakenCursor(interval, in: holder.state, .fill)), interval.version))
     }
-    for source in tables.makeCursors(maximumVersion: question.newest, fillsCache: false) {
+    for source in tables.makeCursors(maximumVersion: question.newest, cacheUse: .bypass) {
       sources.append((.level(source.cursor), source.newestVersion))
     }
     let deletions = holder.state.memtables.flatMap(\.rangeDeletions) + tables.rangeDeletions()
@@ -237,7 +237,7 @@ private struct GapFiller {
   ) throws(StorageError) -> [[UInt8]: Version] {
     guard !runs.isEmpty else { return [:] }
     var found: [[UInt8]: Version] = [:]
-    let sources = runs.map { (cursor: LevelCursor($0, fillsCache: false), newestVersion: $0.maximumVersion) }
+    let sources = runs.map { (cursor: LevelCursor($0, cacheUse: .bypass), newestVersion: $0.maximumVersion) }
     try Engine.walk(MergingCursor(sources), from: first, through: last) { key, entry in
       if let end, compareKeyArrays(key, end) >= 0 { return false }
       found[key] = found[key].map { choose($0, entry.version) } ?? entry.version

@@ -63,16 +63,16 @@ extension Engine {
   /// A cursor over the keys of `range` that exist in the snapshot `at`; before the first until `next()`. The snapshot must
   /// be retained for as long as the cursor is used.
   package func makeCursor(
-    _ range: KeyRange, at snapshot: Version, direction: Direction = .forward
+    _ range: KeyRange, at snapshot: Version, direction: Direction = .forward, cacheUse: CacheUse = .fill
   ) throws(StorageError) -> EngineCursor {
-    try EngineCursor(self, range, at: snapshot, direction)
+    try EngineCursor(self, range, at: snapshot, direction, cacheUse)
   }
 
   func openRange(
-    _ range: KeyRange, at snapshot: Version, _ direction: Direction
+    _ range: KeyRange, at snapshot: Version, _ direction: Direction, _ cacheUse: CacheUse
   ) throws(StorageError) -> (VisibleCursor<EngineSource>, ReadStateHolder) {
     let (holder, _) = states.acquire()
-    return (try holder.state.openRange(range, at: snapshot, direction), holder)
+    return (try holder.state.openRange(range, at: snapshot, direction, cacheUse: cacheUse), holder)
   }
 
   /// Calls `body` for every version in `after < version <= upTo` that wrote (put, deleted, range-deleted) a key of
@@ -102,7 +102,7 @@ extension Engine {
       guard unsafe try report(&cursor, in: range, after: after, upTo: upTo, &budget, body) else { return }
     }
     for interval in state.staged.joined() where interval.version > after && interval.version <= upTo {
-      var cursor = TakenCursor(interval, in: state)
+      var cursor = TakenCursor(interval, in: state, .fill)
       guard unsafe try report(&cursor, in: range, after: after, upTo: upTo, &budget, body) else { return }
     }
     guard state.tables.maximumVersion > after else { return }

@@ -14,7 +14,7 @@ extension Engine {
     let state = states.current
     if range == .all {
       let inMemory = state.memtables.reduce(0) { $0 + ($1.count > 0 ? UInt64($1.usedBytes) : 0) }
-      return state.tables.runs.reduce(inMemory) { $0 + $1.sizeBytes }
+      return inMemory + state.tables.sizeBytes
     }
     var size = try state.sizeBytes(of: range)
     for interval in state.staged.joined() {
@@ -22,7 +22,7 @@ extension Engine {
       size += try state.sizeBytes(of: KeyRange(lower: interval.range.lower + range.lower, upper: upper))
     }
     guard size < Self.smallSizeBytes else { return size }
-    let cursor = try state.openRange(range, at: .latest, .forward)
+    let cursor = try state.openRange(range, at: .latest, .forward, cacheUse: .fill)
     var counted: UInt64 = 0
     while counted < Self.smallSizeBytes, try cursor.next() {
       counted += UInt64(unsafe cursor.key.count + cursor.value.count)

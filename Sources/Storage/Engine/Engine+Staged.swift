@@ -28,12 +28,25 @@ struct StagedInterval {
   func place(of key: UnsafeRawBufferPointer) -> [UInt8] { unsafe range.lower + Array(key) }
 }
 
+extension Engine {
+  /// Whether the active memtable is flushed early, for what was staged in it. Nobody gains from those records being in memory,
+  /// but merges: they rewrite the more, the smaller a flush is beside the tables. So it holds a sixteenth of their size.
+  @inline(__always)
+  func isFullOfStaged(_ active: Memtable, groupSizeBytes: Int) -> Bool {
+    let least = options.stagedMemtableSizeBytes
+    // The parts of a transaction are large, and commits of a few rows are spared the search.
+    guard groupSizeBytes >= least / 16, active.usedBytes >= least else { return false }
+    return active.hasStaged && UInt64(active.usedBytes) >= store.current.sizeBytes / 16
+  }
+}
+
 extension ReadState {
   /// A cursor over what `snapshot` shows of a range.
   ///
   /// - Parameter takesStaged: false for the records themselves.
   func openRange(
-    _ range: KeyRange, at snapshot: Version, _ direction: Direction, takesStaged: Bool = true
+    _ range: KeyRange, at snapshot: Version, _ direction: Direction, cacheUse: CacheUse,
+    takesStaged: Bool = true
   ) throws(StorageError) -> VisibleCursor<EngineSource> {
     // Records are kept as they are until they are taken in.
     guard snapshot >= tables.readFloor || !takesStaged else { throw tables.tooOld(snapshot) }
@@ -46,10 +59,10 @@ extension ReadState {
       deletions += memtable.rangeDeletions.filter { $0.concerns(range, at: snapshot) }
     }
     for interval in staged.joined() where takesStaged && interval.version <= snapshot {
-      let cursor = TakenCursor(interval, in: self)
+      let cursor = TakenCursor(interval, in: self, cacheUse)
       if try cursor.hasAny(of: range) { sources.append((.taken(cursor), interval.version)) }
     }
-    for source in tables.makeCursors(maximumVersion: snapshot) {
+    for source in tables.makeCursors(maximumVersion: snapshot, cacheUse: cacheUse) {
       sources.append((.level(source.cursor), source.newestVersion))
     }
     deletions += tables.rangeDeletions(in: range).filter { $0.concerns(range, at: snapshot) }
@@ -116,6 +129,7 @@ extension ReadPin {
 final class TakenCursor: InternalCursor {
   private let interval: StagedInterval
   private let state: ReadState
+  private let cacheUse: CacheUse
   /// Over the records; nil before the first seek.
   private var records: VisibleCursor<EngineSource>?
   private var isForward = true
@@ -126,8 +140,9 @@ final class TakenCursor: InternalCursor {
   private var record = unsafe StagedWrite()
   private(set) var isValid = false
 
-  init(_ interval: StagedInterval, in state: ReadState) {
+  init(_ interval: StagedInterval, in state: ReadState, _ cacheUse: CacheUse) {
     self.interval = interval
+    self.cacheUse = cacheUse
     self.state = state
   }
 
@@ -175,7 +190,7 @@ final class TakenCursor: InternalCursor {
     isValid = false
     isForward = direction == .forward
     records = try state.openRange(
-      range, at: Version(interval.version.rawValue - 1), direction, takesStaged: false)
+      range, at: Version(interval.version.rawValue - 1), direction, cacheUse: cacheUse, takesStaged: false)
     batch.clear()
     place = 0
     limit = 2
@@ -247,7 +262,7 @@ final class TakenWrites {
   init(_ intervals: [StagedInterval], _ engine: Engine) throws(StorageError) {
     self.engine = engine
     let state = engine.states.current
-    cursor = MergingCursor(intervals.map { (TakenCursor($0, in: state), $0.version) })
+    cursor = MergingCursor(intervals.map { (TakenCursor($0, in: state, .borrow), $0.version) })
     try cursor.seekToFirst()
   }
 

@@ -186,7 +186,8 @@ package final class Engine: Sendable {
         }
         if writer.active.needsMemory { askForMemory() }
         // Not only when the next group comes: after a bulk load that may be long, and its memory is held until then.
-        if writer.active.isFull && mayRotate(writer) { rotate(&writer) }
+        let isFull = writer.active.isFull || isFullOfStaged(writer.active, groupSizeBytes: payload.count)
+        if isFull && mayRotate(writer) { rotate(&writer) }
         return true
       }
       if isDone { return }
@@ -362,6 +363,7 @@ package final class Engine: Sendable {
     let set = store.current
     statistics.tablesPerLevel = set.levels.map(\.count)
     statistics.tableSizeBytesPerLevel = set.levels.map { $0.reduce(0) { $0 + $1.metadata.sizeBytes } }
+    statistics.cachedSizeBytes = store.cache.statistics.sizeBytes
     statistics.runs = set.runs.count
     statistics.compaction = store.compactionStatistics
     return statistics

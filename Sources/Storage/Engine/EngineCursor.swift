@@ -150,20 +150,22 @@ package final class EngineCursor {
   private var range: KeyRange
   private let snapshot: Version
   private let direction: Direction
+  private let cacheUse: CacheUse
 
   init(
-    _ engine: Engine, _ range: KeyRange, at snapshot: Version, _ direction: Direction
+    _ engine: Engine, _ range: KeyRange, at snapshot: Version, _ direction: Direction, _ cacheUse: CacheUse
   ) throws(StorageError) {
     self.range = range
     self.snapshot = snapshot
     self.direction = direction
-    unsafe (cursor, holder) = try engine.openRange(range, at: snapshot, direction)
+    self.cacheUse = cacheUse
+    unsafe (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse)
   }
 
   /// After `next` or `seek` threw for damage that has been mended: goes on behind what was given, in the tables of now.
   package func reopen(in engine: Engine) throws(StorageError) {
     range = unsafe cursor.rest(of: range)
-    let (cursor, holder) = try engine.openRange(range, at: snapshot, direction)
+    let (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse)
     unsafe self.cursor = cursor
     unsafe self.holder = holder
   }

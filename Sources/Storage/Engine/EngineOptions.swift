@@ -4,6 +4,8 @@ package import Encoding
 package struct EngineOptions: Sendable {
   /// What a memtable holds before it is flushed.
   package var memtableSizeBytes = 64 << 20
+  /// The same while a large transaction stages its writes and the tables are small: see `Engine.isFullOfStaged`.
+  package var stagedMemtableSizeBytes = 8 << 20
   /// A memtable is flushed, too, when the log has grown by this since it was begun: small commits take a block of the log
   /// each, which would otherwise grow to many times what the memtable holds.
   package var flushAfterLogBytes: UInt64 = 128 << 20
@@ -62,6 +64,8 @@ package struct EngineStatistics: Hashable, Sendable {
   /// Tables and their bytes, by level.
   package var tablesPerLevel: [Int] = []
   package var tableSizeBytesPerLevel: [UInt64] = []
+  /// Bytes of blocks in the cache.
+  package var cachedSizeBytes = 0
   /// Sorted runs that a read may have to look at.
   package var runs = 0
   /// Compactions since the engine was opened.

@@ -76,6 +76,9 @@ package final class TableSet: @unchecked Sendable {
 
   package var isEmpty: Bool { runs.isEmpty }
 
+  /// Of all tables' files.
+  var sizeBytes: UInt64 { runs.reduce(0) { $0 + $1.sizeBytes } }
+
   /// The newest of what was written to `key` at or below `version`: an entry, or `.delete` at the version of a range
   /// deletion. A value is kept by `pin`.
   ///
@@ -158,11 +161,11 @@ package final class TableSet: @unchecked Sendable {
   ///   - minimumVersion: blocks and runs with nothing that new are passed over.
   ///   - maximumVersion: blocks and runs with nothing that old are passed over.
   package func makeCursors(
-    minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max), fillsCache: Bool = true
+    minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max), cacheUse: CacheUse = .fill
   ) -> [(cursor: LevelCursor, newestVersion: Version)] {
     runs.filter { $0.maximumVersion >= minimumVersion && $0.minimumVersion <= maximumVersion }.map { run in
       (
-        LevelCursor(run, minimumVersion: minimumVersion, maximumVersion: maximumVersion, fillsCache: fillsCache),
+        LevelCursor(run, minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse),
         run.maximumVersion
       )
     }

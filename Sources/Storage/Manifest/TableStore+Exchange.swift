@@ -17,9 +17,7 @@ extension TableStore {
       removeFiles(numbers)
       return false
     }
-    old.markObsolete()
-    cache.epochs.reclaim()
-    options.onInstall()
+    finishInstalling(without: [old])
     return true
   }
 }

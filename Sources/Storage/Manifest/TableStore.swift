@@ -275,9 +275,16 @@ package final class TableStore: @unchecked Sendable {
       let kept = Set(edit.added.map(\.table.number))
       return known.values.filter { !kept.contains($0.number) }
     }
+    finishInstalling(without: removed)
+  }
+
+  /// Step 6, and what follows from the new set.
+  func finishInstalling(without removed: [Table]) {
     for table in removed { table.markObsolete() }
-    cache.epochs.reclaim()
     options.onInstall()
+    // Only now do readers go to the new tables.
+    cache.forget(removed.map(\.metadata))
+    cache.epochs.reclaim()
   }
 
   /// The part of `exchange` that nobody else may change the set beside.
@@ -339,9 +346,7 @@ package final class TableStore: @unchecked Sendable {
       debtSizeBytes.store(picker(next, .zero).debtSizeBytes, ordering: .relaxed)
       return Array(old.levels.joined())
     }
-    for table in removed { table.markObsolete() }
-    cache.epochs.reclaim()
-    options.onInstall()
+    finishInstalling(without: removed)
     compaction.wake()
   }
 

@@ -72,11 +72,12 @@ package final class Memtable: @unchecked Sendable {
   /// Whether it is time to replace it.
   package var isFull: Bool { usedBytes >= sizeBytes }
 
-  /// Whether it has an entry in the space of keys that begin with `byte`.
-  func hasKey(beginningWith byte: UInt8) -> Bool {
+  /// Whether it has records that a large transaction has staged.
+  var hasStaged: Bool {
+    let space = unsafe StagedWrite.space
     let cursor = MemtableCursor(self)
-    unsafe withUnsafeBytes(of: byte) { unsafe cursor.seek($0, .latest) }
-    return unsafe cursor.isValid && cursor.key.first == byte
+    unsafe withUnsafeBytes(of: space) { unsafe cursor.seek($0, .latest) }
+    return unsafe cursor.isValid && cursor.key.first == space
   }
 
   // MARK: Memory ahead of the writer

@@ -5,7 +5,7 @@ package final class LevelCursor: InternalCursor {
   package let run: TableRun
   private let minimumVersion: Version
   private let maximumVersion: Version
-  private let fillsCache: Bool
+  private let cacheUse: CacheUse
   @exclusivity(unchecked) private var position = -1
   @exclusivity(unchecked) private var cursor: TableCursor?
   @exclusivity(unchecked) private var hasEntry = false
@@ -13,12 +13,12 @@ package final class LevelCursor: InternalCursor {
 
   package init(
     _ run: TableRun, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
-    fillsCache: Bool = true
+    cacheUse: CacheUse = .fill
   ) {
     self.run = run
     self.minimumVersion = minimumVersion
     self.maximumVersion = maximumVersion
-    self.fillsCache = fillsCache
+    self.cacheUse = cacheUse
   }
 
   package var isValid: Bool { unsafe hasEntry }
@@ -114,7 +114,7 @@ package final class LevelCursor: InternalCursor {
     unsafe cursor?.surrenderBlock()
     unsafe position = index
     unsafe cursor = TableCursor(
-      run.tables[index], minimumVersion: minimumVersion, maximumVersion: maximumVersion, fillsCache: fillsCache)
+      run.tables[index], minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse)
     if let batch = unsafe batch { unsafe cursor?.giveBlocks(to: batch) }
   }
 

@@ -13,7 +13,7 @@ internal import Glibc
 @safe
 package final class TableCursor: @unsafe InternalCursor {
   private let table: Table
-  private let fillsCache: Bool
+  private let cacheUse: CacheUse
   /// For those who read whole tables, and for those who have begun to read a part of one from the disk.
   private var ahead: ReadAhead?
   /// Data blocks in a row that the cursor went on to and that had to be read.
@@ -43,11 +43,11 @@ package final class TableCursor: @unsafe InternalCursor {
 
   package init(
     _ table: Table, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
-    fillsCache: Bool = true
+    cacheUse: CacheUse = .fill
   ) {
     self.table = table
-    self.fillsCache = fillsCache
-    ahead = fillsCache ? nil : ReadAhead()
+    self.cacheUse = cacheUse
+    ahead = cacheUse == .bypass ? ReadAhead() : nil
     self.minimumVersion = minimumVersion.rawValue
     self.maximumVersion = maximumVersion.rawValue
     unsafe leaf = .empty
@@ -365,7 +365,7 @@ package final class TableCursor: @unsafe InternalCursor {
     // Mostly it is the one at hand: a small table has few.
     if unsafe leafOffset == child.handle.offset, unsafe leaf.restartCount > 0 { return true }
     unsafe leaf = .empty
-    unsafe leafPin = try table.pinned(child.handle, .leaf, fillsCache: fillsCache)
+    unsafe leafPin = try table.pinned(child.handle, .leaf, fillsCache: cacheUse == .fill)
     unsafe leaf = try view(leafPin, child.handle, .leaf)
     unsafe leafOffset = child.handle.offset
     return true
@@ -389,14 +389,15 @@ package final class TableCursor: @unsafe InternalCursor {
 
   /// The data block: from the cache, from what was read ahead, or read by itself.
   private func pinData(_ handle: BlockHandle, isNext: Bool) throws(StorageError) -> BlockPin {
-    if fillsCache {
+    let fillsCache = cacheUse == .fill
+    if cacheUse != .bypass {
       if let cached = table.pinnedFromCache(handle) {
         unsafe readInARow = 0
         return cached
       }
       unsafe readInARow = isNext ? readInARow + 1 : 0
       guard unsafe readInARow > Self.blocksBeforeReadingAhead else {
-        return try table.pinned(handle, .data, fillsCache: true)
+        return try table.pinned(handle, .data, fillsCache: fillsCache)
       }
       if ahead == nil { ahead = ReadAhead() }
     }

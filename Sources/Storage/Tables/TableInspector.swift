@@ -51,7 +51,7 @@ package struct TableInspector {
   package func forEachEntry(
     _ body: (UnsafeRawBufferPointer, Version, EntryKind, UnsafeRawBufferPointer) -> Bool
   ) throws(StorageError) {
-    let cursor = TableCursor(table, fillsCache: false)
+    let cursor = TableCursor(table, cacheUse: .bypass)
     try cursor.seekToFirst()
     while unsafe cursor.isValid {
       guard unsafe body(cursor.key, cursor.version, cursor.kind, cursor.value) else { return }

@@ -105,7 +105,7 @@ extension Certifier {
     guard unsafe !intervals.isEmpty else { return nil }
     let last = unsafe intervals[intervals.count - 1]
     return unsafe IntervalOwner(
-      lowest: head(intervals[0].lowerBytes), highest: last.isUnbounded ? .max : head(last.upperBytes), node: node)
+      lowest: keyHead(intervals[0].lowerBytes), highest: last.isUnbounded ? .max : keyHead(last.upperBytes), node: node)
   }
 
   // MARK: Pruning

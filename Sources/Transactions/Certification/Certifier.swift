@@ -256,7 +256,7 @@ struct Certifier: ~Copyable {
   }
 
   private mutating func meetIntervalWriter(_ owner: IntervalOwner, _ key: UnsafeRawBufferPointer, _ snapshot: UInt64) {
-    let head = unsafe head(key)
+    let head = unsafe keyHead(key)
     guard owner.lowest <= head && head <= owner.highest else { return }
     if unsafe nodes[Int(owner.node)].version > snapshot,
       unsafe Certifier.contains(nodes[Int(owner.node)].footprint.writtenIntervals, key)

@@ -39,26 +39,7 @@ func longHead(_ key: UnsafeRawBufferPointer) -> KeyHead {
       high: UInt64(bigEndian: key.loadUnaligned(as: UInt64.self)),
       low: UInt64(bigEndian: key.loadUnaligned(fromByteOffset: 8, as: UInt64.self)))
   }
-  return unsafe KeyHead(high: word(key, 0), low: word(key, 8))
-}
-
-/// The first eight bytes alone.
-@inline(__always)
-func head(_ key: UnsafeRawBufferPointer) -> UInt64 { unsafe word(key, 0) }
-
-/// The eight bytes of `key` from `offset` on, missing ones as zero.
-@inline(__always)
-private func word(_ key: UnsafeRawBufferPointer, _ offset: Int) -> UInt64 {
-  if key.count >= offset &+ 8 {
-    return unsafe UInt64(bigEndian: key.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
-  }
-  var word: UInt64 = 0
-  var index = offset
-  while index < key.count {
-    word |= unsafe UInt64(key[index]) << UInt64(56 &- 8 &* (index &- offset))
-    index &+= 1
-  }
-  return word
+  return unsafe KeyHead(high: keyHead(key), low: keyHead(key, after: 8))
 }
 
 /// Where the keys of an index lie.

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Platform
 internal import Storage
 internal import Synchronization
@@ -86,7 +87,7 @@ final class ClaimTable: @unchecked Sendable {
 
   /// Whether anybody but `owner` may have claimed the key.
   func mayCover(_ key: UnsafeRawBufferPointer, for owner: LockOwner) -> Bool {
-    let head = unsafe head(key)
+    let head = unsafe keyHead(key)
     let own = owner.claim?.slot ?? -1
     for slot in 0..<ClaimTable.capacity where slot != own && covers(slot, head) { return true }
     return false
@@ -95,7 +96,7 @@ final class ClaimTable: @unchecked Sendable {
   /// Before the claim's owner marks the key.
   @inline(__always)
   func widen(_ slot: Int, _ key: UnsafeRawBufferPointer) {
-    let head = unsafe head(key)
+    let head = unsafe keyHead(key)
     if unsafe head < bounds[slot].low.load(ordering: .relaxed) {
       unsafe bounds[slot].low.store(head, ordering: .releasing)
     }
@@ -127,7 +128,7 @@ final class ClaimTable: @unchecked Sendable {
 
   /// Calls `body` with every owner of a claim that may cover the key.
   func forEach(mayCover key: UnsafeRawBufferPointer, _ body: (LockOwner) -> Void) {
-    let head = unsafe head(key)
+    let head = unsafe keyHead(key)
     for slot in 0..<ClaimTable.capacity where covers(slot, head) {
       if let owner = unsafe owners[slot] { unsafe body(owner.takeUnretainedValue()) }
     }

@@ -58,7 +58,7 @@ final class StagedWrites: @unchecked Sendable {
   private(set) var count = 0
   /// A step has failed half-way: the store has more than the last state.
   var isTorn = false
-  /// Below it there is no use in staging again.
+  /// Beyond so much memory it is staged again.
   var nextSizeBytes = 0
   /// The versions in `(after, through]` are this transaction's parts, and nobody else's.
   private var alone = (after: Version.zero, through: Version.zero)
@@ -120,7 +120,7 @@ final class StagedWrites: @unchecked Sendable {
 
   // MARK: Keys
 
-  static func space(_ key: UnsafeRawBufferPointer) -> UInt64 { unsafe head(key) >> 24 }
+  static func space(_ key: UnsafeRawBufferPointer) -> UInt64 { unsafe keyHead(key) >> 24 }
 
   /// Records for keys of a space, up to `key`, are about to be staged.
   func noteKey(_ key: UnsafeRawBufferPointer) {

@@ -12,12 +12,12 @@ extension Transaction {
   @inline(__always)
   package func makeRoom() throws(TransactionError) {
     let size = unsafe arena.sizeBytes &+ values.sizeBytes &+ writes.overheadSizeBytes
-    if size > manager.options.stagingSizeBytes { try outgrow(size) }
+    if size > staged?.nextSizeBytes ?? manager.options.stagingSizeBytes { try outgrow() }
   }
 
   @inline(never)
-  private func outgrow(_ sizeBytes: Int) throws(TransactionError) {
-    guard sizeBytes > staged?.nextSizeBytes ?? 0, isolation == .readCommitted, unsafe !isTracked && !remembersReads,
+  private func outgrow() throws(TransactionError) {
+    guard isolation == .readCommitted, unsafe !isTracked && !remembersReads,
       pendingEntry == nil, state == .active, !staysInMemory
     else { return }
     settle()
@@ -93,7 +93,11 @@ extension Transaction {
     // What the caller has read of it may be in use until the next time.
     staleMemory = old
     usedMemory = nil
-    unsafe staged.nextSizeBytes = manager.options.stagingSizeBytes + arena.sizeBytes + writes.overheadSizeBytes
+    // The bound spares a transaction staging. Once it stages, an eighth of that does, and more as it grows: larger steps are
+    // longer runs of sorted keys for the memtable.
+    let bound = manager.options.stagingSizeBytes
+    let step = min(bound, bound / 8 + bound / 512 * staged.count)
+    unsafe staged.nextSizeBytes = step + arena.sizeBytes + writes.overheadSizeBytes
   }
 
   /// The memory of what is written now, which the caller keeps when it is given back.

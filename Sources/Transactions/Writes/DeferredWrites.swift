@@ -54,7 +54,7 @@ struct DeferredWrites {
   var count: Int { unsafe writes.count }
 
   @inline(__always)
-  private static func space(_ key: UnsafeRawBufferPointer) -> UInt64 { unsafe head(key) >> 24 }
+  private static func space(_ key: UnsafeRawBufferPointer) -> UInt64 { unsafe keyHead(key) >> 24 }
 
   /// Whether writes of the key's space wait.
   @inline(__always)

@@ -61,6 +61,49 @@ import Testing
     #expect(store.cache.statistics.misses == 0)
   }
 
+  /// Whether they were used once or often; and a cursor that stands on one reads on.
+  @Test(arguments: [100_000, 4 << 20]) func blocksGoWithTheirTable(_ capacity: Int) throws {
+    let store = try Self.makeStore(4000, cacheSizeBytes: capacity, fillsCache: true)
+    defer { store.close() }
+    func read(_ numbers: Range<Int>) throws {
+      for number in numbers {
+        #expect(try StoreHarness.get(store, Self.key(number), at: .latest)?.first == UInt8(truncatingIfNeeded: number))
+      }
+    }
+    try read(0..<4000)
+    let cursor = LevelCursor(store.current.runs[0])
+    try cursor.seekToFirst()
+    try store.compactAll()
+    let statistics = store.cache.statistics
+    #expect(statistics.blockCount == 0 && statistics.sizeBytes == 0 && statistics.retiredCount == 0)
+    var count = 0
+    while cursor.isValid {
+      #expect(Array(cursor.key) == Self.key(count))
+      count += 1
+      try cursor.next()
+    }
+    #expect(count == 4000)
+    // The queues are sound: they take blocks and give them up as before.
+    try read(0..<4000)
+    try read(0..<100)
+    let misses = store.cache.statistics.misses
+    try read(0..<100)
+    #expect(store.cache.statistics.misses == misses && store.cache.statistics.sizeBytes <= capacity)
+  }
+
+  @Test(arguments: [false, true]) func whoBorrowsLeavesTheCacheAsItIs(isFilled: Bool) throws {
+    let store = try Self.makeStore(4000, cacheSizeBytes: 4 << 20, fillsCache: isFilled)
+    defer { store.close() }
+    let before = store.cache.statistics
+    let cursor = LevelCursor(store.current.runs[0], cacheUse: .borrow)
+    try cursor.seekToFirst()
+    for number in 0..<4000 {
+      try #require(cursor.isValid && Array(cursor.key) == Self.key(number))
+      try cursor.next()
+    }
+    #expect(!cursor.isValid && store.cache.statistics == before)
+  }
+
   /// Without readers, what has left the cache is freed, a few blocks at a time.
   @Test(arguments: [0, 20_000]) func whatHasLeftTheCacheIsFreed(_ capacity: Int) throws {
     let store = try Self.makeStore(4000, cacheSizeBytes: capacity)

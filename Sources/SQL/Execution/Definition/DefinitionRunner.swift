@@ -262,7 +262,7 @@ final class DefinitionRunner {
   ) throws(SQLError) {
     let transaction = self.transaction
     let cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(KeySpace.range(table.storage))
+      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow)
     }
     defer { cursor.close() }
     let row = ValueBuffer(table.columns.count)
