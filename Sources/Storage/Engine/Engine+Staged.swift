@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 internal import Synchronization
 
 // Taking in what a large transaction has staged (Encoding/StagedWrite.swift). Its commit names an interval of records, whose
@@ -29,14 +30,29 @@ struct StagedInterval {
 }
 
 extension Engine {
-  /// Whether the active memtable is flushed early, for what was staged in it. Nobody gains from those records being in memory,
-  /// but merges: they rewrite the more, the smaller a flush is beside the tables. So it holds a sixteenth of their size.
+  /// The longest that one part of a large transaction waits for a flush: it must stay open to being cancelled.
+  private static let stagingPatienceNanoseconds: UInt64 = 50_000_000
+
+  /// Whether the active memtable is flushed early, for what was staged in it. Not behind another: memtables that wait slow
+  /// down everybody's commits (`writePressure`).
   @inline(__always)
-  func isFullOfStaged(_ active: Memtable, groupSizeBytes: Int) -> Bool {
-    let least = options.stagedMemtableSizeBytes
+  func isFullOfStaged(_ writer: borrowing Writer, groupSizeBytes: Int) -> Bool {
     // The parts of a transaction are large, and commits of a few rows are spared the search.
-    guard groupSizeBytes >= least / 16, active.usedBytes >= least else { return false }
-    return active.hasStaged && UInt64(active.usedBytes) >= store.current.sizeBytes / 16
+    groupSizeBytes >= options.stagedMemtableSizeBytes / 16 && writer.waiting.isEmpty && hasMuchStaged(writer.active)
+  }
+
+  /// Nobody gains from staged records being in memory but merges, which rewrite the more, the smaller a flush is beside the
+  /// tables. So a memtable holds a sixteenth of their size.
+  private func hasMuchStaged(_ active: Memtable) -> Bool {
+    active.usedBytes >= options.stagedMemtableSizeBytes && active.hasStaged
+      && UInt64(active.usedBytes) >= store.current.sizeBytes / 16
+  }
+
+  /// Holds back who is about to stage more while the flush is behind, for a moment at most. Others' commits go on.
+  package func awaitRoomForStaged() {
+    let seen = progress.load()
+    guard options.background, writer.withLock({ !$0.waiting.isEmpty && hasMuchStaged($0.active) }) else { return }
+    EventLoop.blocking { progress.wait(while: seen, timeoutNanoseconds: Self.stagingPatienceNanoseconds) }
   }
 }
 

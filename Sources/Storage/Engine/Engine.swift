@@ -186,7 +186,7 @@ package final class Engine: Sendable {
         }
         if writer.active.needsMemory { askForMemory() }
         // Not only when the next group comes: after a bulk load that may be long, and its memory is held until then.
-        let isFull = writer.active.isFull || isFullOfStaged(writer.active, groupSizeBytes: payload.count)
+        let isFull = writer.active.isFull || isFullOfStaged(writer, groupSizeBytes: payload.count)
         if isFull && mayRotate(writer) { rotate(&writer) }
         return true
       }

@@ -41,6 +41,9 @@ import Testing
     let engine = driver.engine
     defer { engine.close() }
     #expect((6...8).contains(try Self.held(engine, Self.mark + [60]) ?? 0))
+    // None is put behind it.
+    for _ in 0..<20 { try Self.write(engine, Self.mark + [60]) }
+    #expect(engine.statistics.waitingMemtables == 1)
     try engine.flush()
     for _ in 0..<8 { #expect(try Self.held(engine, [50]) == nil) }
     try engine.flush()
