@@ -70,6 +70,23 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// The statement that failed may have run out of time, and so may the ROLLBACK TO behind it.
+  @Test func nothingStopsAReturnToASavepoint() throws {
+    let database = try Self.database(100_000)
+    let loader = try database.begin(.readCommitted)
+    let keys = (0..<10_000).map { "k\($0)" }
+    try Self.load(loader, keys, "kept")
+    let savepoint = loader.savepoint()
+    try Self.load(loader, keys, "undone")
+    let signal = StopSignal()
+    signal.raise(1)
+    signal.attended { loader.rollback(to: savepoint) }
+    try loader.commit()
+    let after = try database.begin()
+    #expect(try after.scan("k", "l") == keys.sorted().map { "\($0)=kept" }.joined(separator: " "))
+    after.rollback()
+  }
+
   @Test func aRollbackLeavesNothing() throws {
     let database = try Self.database()
     let loader = try database.begin(.readCommitted)

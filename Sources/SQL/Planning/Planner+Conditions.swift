@@ -100,12 +100,12 @@ extension Planner {
       }
       converted = .constant(.int(Int64(day)), .date, at: value.position)
     case (.timestamp, .date):
-      guard let known, abs(known) < Planner.farDay else { return nil }
+      guard let known, Planner.nearDays.contains(known) else { return nil }
       converted = .constant(.int(known * Calendar.microsecondsPerDay), .timestamp, at: value.position)
     case (.timestamptz, .date), (.timestamptz, .timestamp):
       // The session's zone decides when the statement runs. A parameter may lie beyond what has a timestamp.
       guard !value.callsVolatile, !value.hasParameter,
-        known.map({ abs($0) < (value.type.id == .date ? Planner.farDay : .max / 2) }) ?? true
+        known.map({ Planner.nearDays.contains(value.type.id == .date ? $0 : $0 / Calendar.microsecondsPerDay) }) ?? true
       else { return nil }
       converted = try? binder.resolver.coerce(value, to: .timestamptz, .explicit)
     default: return nil
@@ -113,6 +113,6 @@ extension Planner {
     guard let converted else { return nil }
     return try? binder.resolver.operatorCall(comparison.symbol, column, converted, at: value.position)
   }
-  /// Some hundred thousand years: every day before it has a timestamp.
-  private static let farDay: Int64 = 1_700_000
+  /// Some thousand years to both sides: each of these days has a timestamp, in every zone.
+  private static let nearDays: ClosedRange<Int64> = -1_700_000...1_700_000
 }

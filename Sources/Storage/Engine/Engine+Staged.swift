@@ -51,7 +51,8 @@ extension Engine {
   /// Holds back who is about to stage more while the flush is behind, for a moment at most. Others' commits go on.
   package func awaitRoomForStaged() {
     let seen = progress.load()
-    guard options.background, writer.withLock({ !$0.waiting.isEmpty && hasMuchStaged($0.active) }) else { return }
+    let isBehind = writer.withLock { !$0.waiting.isEmpty && $0.flushFailure == nil && hasMuchStaged($0.active) }
+    guard options.background, isBehind else { return }
     EventLoop.blocking { progress.wait(while: seen, timeoutNanoseconds: Self.stagingPatienceNanoseconds) }
   }
 }

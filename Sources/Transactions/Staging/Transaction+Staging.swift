@@ -182,7 +182,8 @@ extension Transaction {
     staged.isTorn = true
     do throws(TransactionError) {
       var parts = StagedParts(self, staged)
-      try parts.restore(state)
+      // Half an undoing would cost the whole transaction: no cancel and no time limit ends it.
+      try StopSignal.never.attended { () throws(TransactionError) in try parts.restore(state) }
       unsafe staged.note(writes.sequence, at: parts.version, origin: state.origin)
     } catch { return false }
     staged.isTorn = false

@@ -1,7 +1,8 @@
 internal import Syntax
 
 /// Where a value of another type stands among a column's keys: `created_at > now()` of a timestamp without a zone, `price < 5.5`
-/// of a real. The bound leaves out no key that the comparison lets pass; it may leave in some that it does not.
+/// of a real. The bound leaves out no key that the comparison lets pass; unless `areExact`, it may leave in some that
+/// it does not.
 package enum ConvertedBounds {
   /// Gives a value of the column's type that no passing one is below, or above. Nil for types that are not compared so.
   package static func function(column: TypeID, value: TypeID, isLower: Bool) -> ScalarFunction? {

@@ -215,6 +215,17 @@ import Testing
     #expect(twins.helped >= 40)
   }
 
+  /// Constants that the planner would convert to the column's type, were they not at the ends of time.
+  @Test(arguments: ["date", "timestamp", "timestamptz"], ["date", "timestamp"])
+  func constantsAtTheEndsOfTimeCompare(_ type: String, _ other: String) throws {
+    let database = try TestSQL()
+    let session = database.session()
+    _ = session.lines("SET TIME ZONE 'Asia/Tokyo'; CREATE TABLE t (v \(type)); INSERT INTO t VALUES ('2000-01-01')")
+    for condition in ["> '-infinity'", "> '4714-11-24 BC'", "< '294276-12-31'", "< 'infinity'"] {
+      #expect(session.lines("SELECT count(*) FROM t WHERE v \(condition)::\(other)").last == "1", "\(condition)")
+    }
+  }
+
   /// A date or a timestamp has one place among the keys of each other type.
   @Test(arguments: [("date", "timestamp"), ("timestamp", "date"), ("timestamptz", "date")], ["", "="])
   func entriesBetweenDaysAreNotTestedAgain(_ types: (column: String, value: String), _ orEqual: String) throws {
