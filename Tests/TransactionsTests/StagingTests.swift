@@ -77,6 +77,9 @@ import Transactions
     let keys = (0..<10_000).map { "k\($0)" }
     try Self.load(loader, keys, "kept")
     let savepoint = loader.savepoint()
+    // Cursors look for the signal as they pass over deleted keys, which the first return leaves.
+    try Self.load(loader, keys.map { $0 + "x" }, "undone")
+    loader.rollback(to: savepoint)
     try Self.load(loader, keys, "undone")
     let signal = StopSignal()
     signal.raise(1)
