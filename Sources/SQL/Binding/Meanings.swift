@@ -12,6 +12,7 @@ internal import Values
 // 3. Columns that come later change nothing: `*` is written out, NATURAL is USING, and plain names of columns get their
 //    relation's before them.
 // 4. It follows what it names when that is renamed (DefinitionRunner+Following.swift).
+// 5. Constants with dates and times are written in ISO's style and with their offset: no session's settings change them.
 //
 // Texts of versions that knew no such rule are still found: by the schemas behind the home schema.
 
@@ -50,6 +51,8 @@ struct Meanings {
   var castLiterals: Set<Int> = []
   /// Constants that name a relation or a text search configuration outside of `public`: with its schema.
   var namings: [Int: String] = [:]
+  /// How constants with dates and times are spelt; more than one way where one is compared with values of several types.
+  var times: [Int: Set<String>] = [:]
 
   /// Writes out what stands for the columns that are there now.
   fileprivate var expansion: QueryChange {
@@ -112,6 +115,9 @@ struct Meanings {
       expression: { node in
         var node = node
         if case .string = node.kind, let name = namings[node.position] { node.kind = .string(name) }
+        if case .string = node.kind, let spellings = times[node.position], spellings.count == 1 {
+          node.kind = .string(spellings.joined())
+        }
         if case .string = node.kind, let type = literals[node.position], !castLiterals.contains(node.position) {
           return Syntax.Expression(.cast(node, known(type), .op), node.position)
         }
@@ -194,6 +200,13 @@ extension Binder {
       // Of another text that this one uses nothing is noted.
       guard self.meanings != nil, let position = naming.position else { return }
       self.meanings?.namings[position] = self.whole(naming)
+    }
+  }
+
+  /// Notes what constants with dates and times mean now.
+  func noteTimes() {
+    resolver.onTime = { [unowned self] position, spelling in
+      self.meanings?.times[position, default: []].insert(spelling)
     }
   }
 

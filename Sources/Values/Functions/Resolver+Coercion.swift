@@ -112,6 +112,9 @@ extension Resolver {
         }
         let value = try TypeModifier.apply(base, type, explicit: context == .explicit, arena)
         if let onLiteral, let position = expression.position { onLiteral(position, type) }
+        if let onTime, let position = expression.position, type.id.hasTimes {
+          onTime(position, try spelling(base, type.id))
+        }
         if type.id == .regclass || type.id == .regconfig {
           let number = UInt32(truncatingIfNeeded: value.int)
           note(Naming(type: type.id, number: number, position: expression.position))
@@ -128,6 +131,15 @@ extension Resolver {
     default:
       return TypedExpression(.cast(expression, .viaText), type, at: place)
     }
+  }
+
+  /// In ISO's style, and with the offset of the session's zone where that can be read again: `SET TIME ZONE` takes larger ones.
+  private func spelling(_ value: Value, _ type: TypeID) throws(SQLError) -> String {
+    var plain = TextFormat()
+    plain.timeZone = format.timeZone
+    let text = try TypeCodec.text(value, type, arena, plain)
+    let again = try? TypeCodec.text(TypeCodec.parse(text, SQLType(type), arena, plain), type, arena, plain)
+    return try again?.string == text.string ? text.string : TypeCodec.text(value, type, arena, TextFormat()).string
   }
 
   /// How to go from one type to another, whatever the context.
@@ -236,5 +248,12 @@ extension Resolver {
       result.append(try coerce(expression, to: SQLType(type.id), .implicit))
     }
     return (result, type)
+  }
+}
+
+extension TypeID {
+  /// Whether what a text of it means may depend on the time zone, the order of dates or the time: `'01/02/2000'`, `'today'`.
+  fileprivate var hasTimes: Bool {
+    isDay || self == .time || self == .timetz || (info.element ?? RangeType.of(self)?.subtype)?.hasTimes == true
   }
 }

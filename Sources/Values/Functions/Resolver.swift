@@ -35,6 +35,8 @@ package final class Resolver {
   }
   /// Told the type that a literal without one of its own gets, by its position; unknown where it keeps none.
   package var onLiteral: ((Int, SQLType) -> Void)?
+  /// Told, by its position, a spelling of a literal with dates or times that means the same under all settings and at any time.
+  package var onTime: ((Int, String) -> Void)?
   /// What the operands at these places were taken for, where someone asks.
   package var coercions: [Int: (source: TypeID, target: TypeID)]?
 

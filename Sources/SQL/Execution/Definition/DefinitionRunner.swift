@@ -107,6 +107,7 @@ final class DefinitionRunner {
     let binder = try session.makeBinder()
     binder.meanings = Meanings()
     binder.noteNamings()
+    binder.noteTimes()
     return binder
   }
 
