@@ -246,6 +246,15 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     if state == .active, let last { unsafe writes.closeCursor(last) }
   }
 
+  /// False only if the transaction has done nothing to `key`, which it has locked, that the view does not show.
+  package func mayHaveWrittenBehindView(_ key: UnsafeRawBufferPointer) -> Bool {
+    guard staged == nil, let view = unsafe view, let entry = unsafe writes.recentEntry(key) ?? writes.find(key) else {
+      return true
+    }
+    return unsafe writes.entries.pointer(entry).pointee.sequence > view
+      || writes.isRangeDeleted(key, after: view, asOf: writes.sequence)
+  }
+
   /// What reads showed before a `ReadView` took their place.
   struct OutsideView {
     var hold: SnapshotHold?

@@ -16,6 +16,7 @@ package final class TransactionCursor {
   /// The last of the transaction's operations that shows.
   private let sequence: UInt64
   private let mergesOwn: Bool
+  private let meetsRangeDeletions: Bool
   private var isOpen = true
 
   // Both sides are one step ahead of what was returned.
@@ -25,6 +26,7 @@ package final class TransactionCursor {
   /// The own side: of what is in memory, and what is staged, the next write.
   private var ownKey = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
   private var ownValue = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
+  /// `WriteEntry.none`: it says nothing of this key, nor of any on the way there.
   private var ownKind: UInt8 = 0
   private var isOwnDone = false
   /// What is in memory.
@@ -67,6 +69,7 @@ package final class TransactionCursor {
     }
     transaction.settle()
     mergesOwn = unsafe transaction.writes.touches(range) || transaction.staged?.touches(range) ?? false
+    meetsRangeDeletions = unsafe mergesOwn && transaction.writes.mayHaveRangeDeletions(in: range)
     sequence = unsafe mergesOwn ? transaction.writes.openCursor(atMost: transaction.view) : 0
     if mergesOwn {
       memory = transaction.keepMemory()
@@ -154,7 +157,7 @@ package final class TransactionCursor {
           return true
         }
         // The own state of a key hides the snapshot's.
-        if comparison == 0 { hasEngine = false }
+        if comparison == 0, unsafe ownKind != WriteEntry.none { hasEngine = false }
       }
       if ownKind == WriteBatch.Kind.put.rawValue {
         current = .own
@@ -218,48 +221,55 @@ package final class TransactionCursor {
   private var ahead: RowBatch?
   private var aheadPosition = 0
 
-  /// The batch borrows its values, so it ends where the rows ahead do, and with a row of the transaction's own.
+  /// The batch borrows its values, so it ends where the rows ahead do, and with an own row that may be a staged one.
   private func merge(into batch: RowBatch, withKeys: Bool) throws(TransactionError) {
     let ahead = self.ahead ?? RowBatch()
     self.ahead = ahead
-    batch.clear()
+    let limit = batchLimit
+    batch.begin(limit, withKeys: withKeys)
     var rounds = 0
-    while batch.count == 0, rounds < mostHiddenRounds {
+    while batch.room > 0, rounds < (batch.count == 0 ? mostHiddenRounds : limit) {
       rounds += 1
       if aheadPosition == ahead.count, !isEngineDone {
+        guard batch.count == 0 else { return }
         aheadPosition = 0
         try fill(ahead, withKeys: true)
         isEngineDone = ahead.count == 0
       }
       // An own row comes before, or in the place of, one that is ahead, or alone.
-      batch.begin(ahead.count - aheadPosition, withKeys: withKeys)
       try advanceOwn()
       let comparison = takeBeforeOwn(of: ahead, into: batch)
       if isOwnDone, isEngineDone { return }
       guard !isOwnDone, comparison != nil || isEngineDone else { continue }
-      // The own state of a key hides the snapshot's.
-      if comparison == 0 { aheadPosition += 1 }
-      if ownKind == WriteBatch.Kind.put.rawValue { unsafe batch.add(ownKey, ownValue) }
       isOwnConsumed = true
+      // The own state of a key hides the snapshot's.
+      if comparison == 0, unsafe ownKind != WriteEntry.none { aheadPosition += 1 }
+      guard ownKind == WriteBatch.Kind.put.rawValue else { continue }
+      unsafe batch.add(ownKey, ownValue)
+      if staged != nil { return }
     }
+    batchLimit = max(batchLimit, min(limit * 4, RowBatch.mostRows))
   }
 
-  /// Takes the rows ahead that come before the next own key. Returns how the first that does not compares with it; nil if all do.
+  /// Takes the rows ahead that come before the next own key. Returns how the first that does not compares with it, which the batch
+  /// has room for; nil if there is no such row.
   private func takeBeforeOwn(of ahead: RowBatch, into batch: RowBatch) -> Int? {
-    let count = ahead.count
+    let (first, end) = (aheadPosition, min(ahead.count, aheadPosition + batch.room))
     func compared(_ place: Int) -> Int { unsafe compareKeys(ahead.key(place), ownKey) * (isReverse ? -1 : 1) }
-    guard aheadPosition < count else { return nil }
-    let areAllBefore = isOwnDone || compared(count - 1) < 0
-    let hasDeletions = unsafe transaction.writes.hasRangeDeletions
-    for place in aheadPosition..<count {
-      if !areAllBefore, case let comparison = compared(place), comparison >= 0 {
-        aheadPosition = place
-        return comparison
+    var areAllBefore = isOwnDone
+    for place in first..<end {
+      if !areAllBefore {
+        let comparison = compared(place)
+        guard comparison < 0 else {
+          aheadPosition = place
+          return comparison
+        }
+        areAllBefore = place == first && compared(end - 1) < 0
       }
-      if hasDeletions, unsafe transaction.writes.isRangeDeleted(ahead.key(place), asOf: sequence) { continue }
+      if meetsRangeDeletions, unsafe transaction.writes.isRangeDeleted(ahead.key(place), asOf: sequence) { continue }
       unsafe batch.add(ahead.key(place), ahead.value(place))
     }
-    aheadPosition = count
+    aheadPosition = end
     return nil
   }
 
@@ -318,9 +328,9 @@ package final class TransactionCursor {
       comparison = unsafe compareKeys(transaction.writes.entries.key(UInt32(ownEntry)), staged.key)
       if isReverse { comparison = -comparison }
     }
-    if comparison <= 0 {
+    if comparison <= 0 { isMemoryConsumed = true }
+    if unsafe comparison < 0 || comparison == 0 && memoryKind != WriteEntry.none {
       takeMemory()
-      isMemoryConsumed = true
     } else {
       unsafe ownKey = unsafe staged.key
       ownKind = staged.kind
@@ -329,9 +339,11 @@ package final class TransactionCursor {
     if comparison >= 0 { staged.isConsumed = true }
   }
 
-  /// Makes `ownEntry` the next entry in the range that says something.
+  /// Makes `ownEntry` the next entry in the range that says something, or one of many that do not: who wants the first row
+  /// of a table must not pass over all that the transaction has locked there.
   private func advanceMemory() {
-    while true {
+    unsafe memoryKind = WriteEntry.none
+    for _ in 0..<16 {
       step()
       if isMemoryDone { return }
       let key = unsafe transaction.writes.entries.key(UInt32(ownEntry))

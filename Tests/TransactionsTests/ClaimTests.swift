@@ -85,12 +85,74 @@ import Transactions
     let impatient = try database.manager.begin(
       TransactionOptions(isolation: .readCommitted, lockTimeoutNanoseconds: 1_000_000))
     #expect(throws: TransactionError.self) { try impatient.deleteRange("b", "c") }
-    // While there is a range lock, claims are not taken; nor are keys inside it to be had.
+    // Keys beside a range lock are to be had, those inside it are not.
     try loader.put("b3", "v")
     #expect(try loader.lock("c5", .update, .skipLocked) == .skipped)
     other.rollback()
     impatient.rollback()
     try loader.commit()
+    database.expectEmpty()
+  }
+
+  /// Nodes stay in memory whatever the size of the transaction: only a key that somebody cannot have gets one.
+  @Test func keysThatNobodyWaitsForHaveNoNodes() throws {
+    let database = try TestDatabase(options: Self.options(0))
+    let loaders = try (0..<20).map { _ in try database.begin(.readCommitted) }
+    try loaders[0].deleteRange("x", "y")
+    for row in 0..<10 {
+      for (number, loader) in loaders.enumerated() {
+        try loader.lock("parent\(row)", .keyShare)
+        try loader.lock("k\(row).\(number)", .noKeyUpdate)
+        try loader.lock("k\(row).\(number)", .update)
+      }
+    }
+    #expect(database.manager.lockNodeCount == 0)
+    let other = try database.begin(.readCommitted)
+    #expect(try other.lock("k3.19", .keyShare, .skipLocked) == .skipped)
+    for loader in loaders {
+      #expect(try other.lock("parent3", .update, .skipLocked) == .skipped)
+      loader.rollback()
+    }
+    #expect(try other.lock("parent3", .update, .skipLocked) == .unchanged)
+    other.rollback()
+    database.expectEmpty()
+  }
+
+  /// Locks, writes, savepoints and staging in any order: what the transaction should hold, nobody else gets.
+  @Test(arguments: 0..<400)
+  func stagingLosesNoLock(seed: Int) throws {
+    var random = SeededRandomness(seed: UInt64(seed))
+    var options = Self.options(seed % 3)
+    options.stagingSizeBytes = 0
+    let database = try TestDatabase(options: options)
+    let loader = try database.begin(.readCommitted)
+    var held: [String: UInt8] = [:]
+    var marks: [(Savepoint, [String: UInt8])] = []
+    for _ in 0..<10 + seed % 80 {
+      let (key, strength) = ("k\(random.below(12))", LockStrength.allCases[random.below(4)])
+      switch random.below(13) {
+      case 0...5:
+        try loader.lock(key, strength, .noWait)
+        held[key] = max(held[key] ?? 0, strength.rawValue)
+        if strength == .update { try loader.put(key, "v") }
+      case 10: _ = try Array(key.utf8).withUnsafeBytes { try loader.insertUnshared($0, $0) }
+      case 6: marks.append((loader.savepoint(), held))
+      case 7, 8:
+        guard let (savepoint, before) = marks.last else { continue }
+        loader.rollback(to: savepoint)
+        held = before
+      case 9: if let (savepoint, _) = marks.popLast() { loader.release(savepoint) }
+      default: try loader.makeRoom()
+      }
+    }
+    // Only now: a key that is asked for gets a node.
+    let other = try database.begin(.readCommitted)
+    for (key, strength) in held {
+      let weakestRival = try #require(LockStrength(rawValue: 5 - strength))
+      #expect(try other.lock(key, weakestRival, .skipLocked) == .skipped, "seed \(seed), \(key)")
+    }
+    other.rollback()
+    loader.rollback()
     database.expectEmpty()
   }
 

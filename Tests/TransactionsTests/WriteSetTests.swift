@@ -89,7 +89,10 @@ import Transactions
   static func step(
     _ random: inout SeededRandomness, _ spread: Int, _ transaction: Transaction, _ model: inout Model, value: [UInt8]
   ) throws {
-    switch random.below(20) {
+    switch random.below(21) {
+    case 20:
+      // Long runs of keys of which it says nothing.
+      for _ in 0..<min(spread, 200) { _ = try transaction.lock(key(&random, spread), .update) }
     case 0..<6:
       let key = key(&random, spread)
       try transaction.put(key, value)

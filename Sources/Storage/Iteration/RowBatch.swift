@@ -115,7 +115,7 @@ internal import Glibc
   var isFull: Bool { unsafe count == limit || blocks.count >= RowBatch.mostBlocks }
 
   /// How many more rows it takes.
-  var room: Int { unsafe limit &- count }
+  package var room: Int { unsafe limit &- count }
 
   /// Adds a row; there is room.
   @inline(__always)

@@ -133,6 +133,13 @@ struct KeyIndex {
     return Position(leaf: position.leaf + 1, slot: 0)
   }
 
+  /// The identifier so many places behind `position`, if that is in the same leaf.
+  @inline(__always)
+  func identifier(_ distance: Int, behind position: Position) -> UInt32? {
+    let leaf = unsafe directory[position.leaf].leaf
+    return unsafe position.slot + distance < leaf.count ? leaf.identifiers[position.slot + distance] : nil
+  }
+
   /// The place before, or nil at the start.
   func before(_ position: Position) -> Position? {
     if position.slot > 0 { return Position(leaf: position.leaf, slot: position.slot - 1) }

@@ -12,8 +12,8 @@ internal import Synchronization
 //
 //   claimant O, key k                              any other R, key k
 //   stripe(k) {                                    stripe(k) { no range lock, no claim that may cover k
-//     no range lock, no node of k,                             → node of k }
-//     no other claim that may cover k              else waitLatch, stripe(k) {
+//     no node of k, no other's range lock on k,                → node of k }
+//     no other's mark of k that conflicts          else waitLatch, stripe(k) {
 //     → the entry of k is marked }                   claim's latch { k in O's write set, and marked? → show it }
 //                                                    → as without claims }
 //
@@ -24,7 +24,9 @@ internal import Synchronization
 // 4. The order of latches: `waitLatch`, stripe, claim.
 // 5. What the write set noted may be staged since (Staging/StagedWrites.swift): then the staged record tells of the lock.
 // 6. A key that is shown is held by O in a crowd; it is on the claim's list of shown keys, and given back with the claim.
-//    To take a stronger lock on a key that is merely marked, O shows it to itself first.
+// 7. A mark is made stronger where it is, unless a savepoint might want the weaker one back: then O shows the key to itself.
+// 8. Several claims may have marked one key, as loads do that refer to the same rows. Whoever gives it a node shows them all.
+//    Nodes stay in memory when the write set is staged, so a key gets none merely because others have claims or range locks.
 
 /// The locks that a transaction has noted in its write set alone.
 @safe
@@ -52,7 +54,7 @@ final class LockClaim {
   }
 }
 
-/// The claims that there are: at most eight.
+/// The claims that there are: at most 64.
 @safe
 final class ClaimTable: @unchecked Sendable {
   // `@unchecked`: bounds are atomic, owners are guarded by the lock table's `waitLatch`.
@@ -61,10 +63,11 @@ final class ClaimTable: @unchecked Sendable {
     let high = Atomic<UInt64>(0)
   }
 
-  private static let capacity = 8
+  private static let capacity = UInt64.bitWidth
   private let bounds: UnsafeMutablePointer<Bounds>
   private var owners: [Unmanaged<LockOwner>?]
-  private let used = Atomic<Int>(0)
+  /// A bit for each slot.
+  private let used = Atomic<UInt64>(0)
 
   init() {
     unsafe bounds = .allocate(capacity: ClaimTable.capacity)
@@ -80,6 +83,10 @@ final class ClaimTable: @unchecked Sendable {
   @inline(__always)
   var isInUse: Bool { used.load(ordering: .acquiring) > 0 }
 
+  /// Up to the last one that is in use.
+  @inline(__always)
+  private var slots: Range<Int> { 0..<ClaimTable.capacity - used.load(ordering: .acquiring).leadingZeroBitCount }
+
   @inline(__always)
   private func covers(_ slot: Int, _ head: UInt64) -> Bool {
     unsafe bounds[slot].low.load(ordering: .acquiring) <= head && head <= bounds[slot].high.load(ordering: .acquiring)
@@ -89,7 +96,7 @@ final class ClaimTable: @unchecked Sendable {
   func mayCover(_ key: UnsafeRawBufferPointer, for owner: LockOwner) -> Bool {
     let head = unsafe keyHead(key)
     let own = owner.claim?.slot ?? -1
-    for slot in 0..<ClaimTable.capacity where slot != own && covers(slot, head) { return true }
+    for slot in slots where slot != own && covers(slot, head) { return true }
     return false
   }
 
@@ -110,7 +117,7 @@ final class ClaimTable: @unchecked Sendable {
   func add(_ owner: LockOwner) -> Int? {
     guard let slot = unsafe owners.firstIndex(where: { unsafe $0 == nil }) else { return nil }
     unsafe owners[slot] = unsafe Unmanaged.passUnretained(owner)
-    used.wrappingAdd(1, ordering: .sequentiallyConsistent)
+    used.bitwiseOr(1 << slot, ordering: .sequentiallyConsistent)
     return slot
   }
 
@@ -118,7 +125,7 @@ final class ClaimTable: @unchecked Sendable {
     unsafe bounds[slot].low.store(.max, ordering: .releasing)
     unsafe bounds[slot].high.store(0, ordering: .releasing)
     unsafe owners[slot] = nil
-    used.wrappingSubtract(1, ordering: .sequentiallyConsistent)
+    used.bitwiseAnd(~(1 << slot), ordering: .sequentiallyConsistent)
   }
 
   /// The number of keys that are claimed.
@@ -129,7 +136,7 @@ final class ClaimTable: @unchecked Sendable {
   /// Calls `body` with every owner of a claim that may cover the key.
   func forEach(mayCover key: UnsafeRawBufferPointer, _ body: (LockOwner) -> Void) {
     let head = unsafe keyHead(key)
-    for slot in 0..<ClaimTable.capacity where covers(slot, head) {
+    for slot in slots where covers(slot, head) {
       if let owner = unsafe owners[slot] { unsafe body(owner.takeUnretainedValue()) }
     }
   }
@@ -154,24 +161,47 @@ extension LockTable {
     }
   }
 
-  /// Locks a key of which the owner holds nothing in the write set alone, with `mark`, if nobody else has anything to do
-  /// with it.
+  /// Locks a key in the write set alone, with `mark`, if it has no node and nobody is in the way.
+  ///
+  /// - Parameter entry: nil where the owner has a weaker mark on the key already.
   @inline(__always)
   func tryClaim(
-    _ owner: LockOwner, _ key: UnsafeRawBufferPointer, _ hash: UInt64, entry: UInt32, _ mark: () -> Void
+    _ owner: LockOwner, _ key: UnsafeRawBufferPointer, _ hash: UInt64, _ strength: UInt8, entry: UInt32?,
+    _ mark: () -> Void
   ) -> Bool {
     guard let claim = owner.claim else { return false }
     let stripe = unsafe stripe(of: hash)
     unsafe latch(stripe)
     defer { unsafe unlatch(stripe) }
-    guard rangeLockCount.load(ordering: .acquiring) == 0, unsafe find(stripe, key, hash) == nil,
-      unsafe !claims.mayCover(key, for: owner)
-    else { return false }
-    unsafe claims.widen(claim.slot, key)
-    unsafe claim.taken.append(entry)
-    unsafe claim.count.store(claim.taken.count &+ claim.stagedCount, ordering: .relaxed)
+    if unsafe hasRangeLocks(besides: owner) || claims.mayCover(key, for: owner) {
+      guard unsafe isFreeAmongOthers(owner, key, strength, stripe) else { return false }
+    }
+    guard unsafe find(stripe, key, hash) == nil else { return false }
+    if let entry {
+      unsafe claims.widen(claim.slot, key)
+      unsafe claim.taken.append(entry)
+      unsafe claim.count.store(claim.taken.count &+ claim.stagedCount, ordering: .relaxed)
+    }
     mark()
     return true
+  }
+
+  /// Whether no range lock or mark of another conflicts. Lets go of the stripe's latch for a moment, since `waitLatch` comes first.
+  /// The answer lasts as long as the stripe is held: a new range lock looks at every stripe before it looks at the claims.
+  @inline(never)
+  private func isFreeAmongOthers(
+    _ owner: LockOwner, _ key: UnsafeRawBufferPointer, _ strength: UInt8, _ stripe: UnsafeMutablePointer<Stripe>
+  ) -> Bool {
+    unsafe unlatch(stripe)
+    waitLatch.lock()
+    defer { waitLatch.unlock() }
+    unsafe latch(stripe)
+    var isFree = unsafe !isRangeLocked(key, for: owner)
+    unsafe claims.forEach(mayCover: key) { other in
+      guard isFree, other !== owner, let claim = other.claim else { return }
+      isFree = claim.latch.withLock { unsafe other.claimed(key)?.strength ?? 0 } + strength <= 4
+    }
+    return isFree
   }
 
   /// Gives a key that is claimed its node. Under `waitLatch` and the stripe's latch.

@@ -5,7 +5,10 @@ internal import Storage
 
 extension LockTable {
   /// The number of keys that are locked or waited for.
-  var lockedKeyCount: Int {
+  var lockedKeyCount: Int { nodeCount + waitLatch.withLock { claims.count } }
+
+  /// How many of them take memory until their transactions end.
+  var nodeCount: Int {
     var count = 0
     for index in 0..<LockTable.stripeCount {
       let stripe = unsafe stripe(at: index)
@@ -13,7 +16,7 @@ extension LockTable {
       unsafe count += stripe.pointee.count
       unsafe unlatch(stripe)
     }
-    return waitLatch.withLock { count + claims.count }
+    return count
   }
 
   /// Calls `body` with every node, under its stripe's latch.
@@ -90,4 +93,9 @@ extension LockTable {
     guard let holder = unsafe node.pointee.holder else { return [] }
     return unsafe [(holder.takeUnretainedValue(), node.pointee.strength)]
   }
+}
+
+extension TransactionManager {
+  /// See `LockTable.nodeCount`.
+  package var lockNodeCount: Int { lockTable.nodeCount }
 }

@@ -136,7 +136,7 @@ extension LockTable {
     } else if let range = owner.waitRange {
       owner.rangeLocks.removeAll { $0 === range }
       leaveQueue(owner, failure, &ended)
-      forgetRange(range, &ended)
+      forgetRanges([range], &ended)
     }
   }
 
@@ -193,7 +193,8 @@ extension LockTable {
 
   /// Under `waitLatch`.
   func isRangeLocked(_ key: UnsafeRawBufferPointer, for owner: LockOwner) -> Bool {
-    rangeLocks.contains { unsafe $0.owner.takeUnretainedValue() !== owner && $0.range.contains(key) }
+    hasRangeLocks(besides: owner)
+      && rangeLocks.contains { unsafe $0.owner.takeUnretainedValue() !== owner && $0.range.contains(key) }
   }
 
   /// Locks every key of a range, existing or not, against everybody else; waits as asked.
@@ -229,7 +230,7 @@ extension LockTable {
   func blockers(of lock: RangeLock) -> [LockOwner] {
     let owner = unsafe lock.owner.takeUnretainedValue()
     var result: [LockOwner] = []
-    for other in rangeLocks {
+    for other in hasRangeLocks(besides: owner) ? rangeLocks : [] {
       if other === lock { break }
       if unsafe other.owner.takeUnretainedValue() !== owner && overlap(other.range, lock.range) {
         unsafe result.append(other.owner.takeUnretainedValue())
@@ -247,21 +248,25 @@ extension LockTable {
 
   /// Grants what range locks can be granted. Under `waitLatch`.
   private func grantRanges(_ granted: inout [LockOwner]) {
+    guard unsafe !waiting.isEmpty else { return }
     for lock in rangeLocks where !lock.isGranted && isFree(lock) {
       lock.isGranted = true
       unsafe leaveQueue(lock.owner.takeUnretainedValue(), nil, &granted)
     }
   }
 
-  /// Removes a range lock and lets those who waited for it move up. Under `waitLatch`.
-  private func forgetRange(_ lock: RangeLock, _ granted: inout [LockOwner]) {
-    rangeLocks.removeAll { $0 === lock }
-    rangeLockCount.wrappingSubtract(1, ordering: .sequentiallyConsistent)
+  /// Removes range locks and lets those who waited for them move up. Under `waitLatch`.
+  private func forgetRanges(_ locks: [RangeLock], _ granted: inout [LockOwner]) {
+    let gone = Set(locks.map(ObjectIdentifier.init))
+    rangeLocks.removeAll { gone.contains(ObjectIdentifier($0)) }
+    rangeLockCount.wrappingSubtract(locks.count, ordering: .sequentiallyConsistent)
     for waiter in unsafe waiting.map({ unsafe $0.takeUnretainedValue() }) {
       guard let node = unsafe waiter.waitNode else { continue }
       let stripe = unsafe stripe(of: node.pointee.hash)
       unsafe latch(stripe)
-      if unsafe lock.range.contains(node.pointee.keyBytes) { unsafe grantQueue(stripe, node, &granted) }
+      if locks.contains(where: { unsafe $0.range.contains(node.pointee.keyBytes) }) {
+        unsafe grantQueue(stripe, node, &granted)
+      }
       unsafe unlatch(stripe)
     }
     grantRanges(&granted)
@@ -270,8 +275,9 @@ extension LockTable {
   /// Gives back range locks, and wakes those who wait for one, since keys were given back before.
   func unlockRanges(_ owner: LockOwner, downTo mark: Int, _ granted: inout [LockOwner]) {
     waitLatch.lock()
-    while owner.rangeLocks.count > mark { forgetRange(owner.rangeLocks.removeLast(), &granted) }
-    grantRanges(&granted)
+    let gone = Array(owner.rangeLocks.dropFirst(mark))
+    owner.rangeLocks.removeLast(gone.count)
+    if gone.isEmpty { grantRanges(&granted) } else { forgetRanges(gone, &granted) }
     waitLatch.unlock()
   }
 

@@ -17,7 +17,7 @@ internal import Synchronization
 // 3. A node exists while somebody holds or waits for its key. A node without a crowd borrows the key's bytes from its
 //    holder's arena; a crowd has a copy.
 // 4. A range lock (of a range deletion) conflicts with every lock of another transaction on a key inside. While one exists,
-//    every request takes the slow path.
+//    every request of the others takes the slow path.
 // 5. Waiting in a cycle is found when the last member begins to wait: see `LockTable+Deadlocks.swift`.
 // 6. Whoever has taken very many keys takes further ones in its own write set alone: see `LockTable+Claims.swift`. Its own
 //    node a key gets once somebody else wants it.
@@ -281,6 +281,13 @@ final class LockTable: @unchecked Sendable {
 
   // MARK: Taking
 
+  /// Whether anybody else has a range lock, or waits for one. For the owner's thread, or under `waitLatch`.
+  @inline(__always)
+  func hasRangeLocks(besides owner: LockOwner) -> Bool {
+    let count = rangeLockCount.load(ordering: .acquiring)
+    return count > 0 && count != owner.rangeLocks.count
+  }
+
   /// Takes a lock if that is possible at once. The key must lie in the owner's arena; `own` is what the owner has on it.
   @inline(__always)
   func tryLock(
@@ -289,7 +296,7 @@ final class LockTable: @unchecked Sendable {
     let stripe = unsafe stripe(of: hash)
     unsafe latch(stripe)
     defer { unsafe unlatch(stripe) }
-    guard rangeLockCount.load(ordering: .acquiring) == 0 else { return false }
+    guard !hasRangeLocks(besides: owner) else { return false }
     if claims.isInUse, unsafe (own > 0 && owner.claim != nil) || claims.mayCover(key, for: owner) { return false }
     return unsafe grantIfFree(stripe, owner, key, hash, strength, own: own, entry: entry)
   }

@@ -89,8 +89,14 @@ extension Transaction {
   ) -> Bool {
     let table = manager.lockTable
     let place = UInt32(truncatingIfNeeded: entry)
-    if own == 0, unsafe held.count >= manager.options.claimThreshold, claim != nil || table.beginClaim(self) {
-      return unsafe table.tryClaim(self, key, hash, entry: place) { unsafe writes.setClaimed(entry, strength) }
+    let claims =
+      own == 0
+      ? unsafe held.count >= manager.options.claimThreshold && (claim != nil || table.beginClaim(self))
+      : unsafe writes.claim(entry) != nil && savepoints.isEmpty
+    if claims {
+      return unsafe table.tryClaim(self, key, hash, strength, entry: own == 0 ? place : nil) {
+        unsafe writes.setClaimed(entry, strength)
+      }
     }
     guard unsafe table.tryLock(self, key, hash, strength, own: own, entry: place) else { return false }
     unsafe writes.setStrength(entry, strength)

@@ -22,8 +22,8 @@ struct StagedParts {
 
   /// Stages what was written by the operations behind `first` up to `end`.
   ///
-  /// - Parameter isAll: nothing was written later; locks that were taken without a write are staged as well.
-  mutating func add(after first: UInt64, through end: UInt64, isAll: Bool) throws(TransactionError) {
+  /// - Parameter wasLocked: whether the lock of an entry that they did not write is staged as well.
+  mutating func add(after first: UInt64, through end: UInt64, wasLocked: (Int) -> Bool) throws(TransactionError) {
     let writes = unsafe transaction.writes
     for index in unsafe 0..<writes.ranges.count {
       let range = unsafe writes.ranges[index]
@@ -33,6 +33,7 @@ struct StagedParts {
     var position = unsafe writes.index.start
     var last: UnsafeRawBufferPointer?
     while unsafe !writes.index.isEnd(position) {
+      unsafe writes.fetchAhead(of: position)
       let identifier = unsafe Int(writes.index.identifier(at: position))
       let entry = unsafe writes.entries.pointer(identifier)
       let key = unsafe entry.pointee.keyBytes
@@ -40,14 +41,14 @@ struct StagedParts {
         unsafe staged.noteKey(greatest)
       }
       unsafe last = unsafe key
-      let strength = unsafe entry.pointee.stagedStrengthToTell
+      let strength = unsafe entry.pointee.claimedStrength
       if let change = unsafe writes.change(identifier, after: first, through: end) {
         // What a range deletion covers is gone already.
         if unsafe change.kind != WriteEntry.none || strength > 0 {
           unsafe try put(key, change.kind, strength, change.value)
           unsafe entry.pointee.stagedStrength = strength
         }
-      } else if isAll, unsafe strength != entry.pointee.stagedStrength {
+      } else if unsafe strength != entry.pointee.stagedStrength, wasLocked(identifier) {
         unsafe try putLock(key, strength)
         unsafe entry.pointee.stagedStrength = strength
       }

@@ -41,12 +41,11 @@ struct DeferredWrite: BitwiseCopyable {
 @unsafe
 struct DeferredWrites {
   static let spaceSizeBytes = 5
-  private static let mostSpaces = 4
+  private static let mostSpaces = 32
 
   private var writes = unsafe RawList<DeferredWrite>()
   /// The first five bytes of the keys.
-  private var spaces = InlineArray<4, UInt64>(repeating: 0)
-  private var spaceCount = 0
+  private var spaces = unsafe RawList<UInt64>()
 
   init() {}
 
@@ -61,7 +60,7 @@ struct DeferredWrites {
   func covers(_ key: UnsafeRawBufferPointer) -> Bool {
     guard unsafe !writes.isEmpty else { return false }
     let space = unsafe DeferredWrites.space(key)
-    for index in 0..<(unsafe spaceCount) where unsafe spaces[index] == space { return true }
+    for index in 0..<(unsafe spaces.count) where unsafe spaces[index] == space { return true }
     return false
   }
 
@@ -73,11 +72,10 @@ struct DeferredWrites {
     guard unsafe key.count >= DeferredWrites.spaceSizeBytes else { return false }
     let space = unsafe DeferredWrites.space(key)
     var place = 0
-    while unsafe place < spaceCount && spaces[place] != space { place += 1 }
-    if unsafe place == spaceCount {
+    while unsafe place < spaces.count && spaces[place] != space { place += 1 }
+    if unsafe place == spaces.count {
       guard unsafe place < DeferredWrites.mostSpaces else { return false }
-      unsafe spaces[place] = space
-      unsafe spaceCount += 1
+      unsafe spaces.append(space)
     }
     let copy = unsafe arena.copy(key)
     // The key is as long as a space's prefix at least.
@@ -94,7 +92,7 @@ struct DeferredWrites {
   /// Calls `body` with every write, and the first sixteen bytes of its key, in the order of the keys; then none is left.
   mutating func take(_ body: (DeferredWrite, KeyHead) -> Void) {
     var sorter = unsafe KeySorter()
-    for space in 0..<(unsafe spaceCount) {
+    for space in 0..<(unsafe spaces.count) {
       unsafe sorter.removeAll()
       for place in 0..<(unsafe writes.count) where unsafe writes.pointer(place).pointee.space == space {
         unsafe sorter.add(writes.pointer(place).pointee.head, UInt32(truncatingIfNeeded: place))
@@ -118,7 +116,7 @@ struct DeferredWrites {
 
   mutating func free() {
     unsafe writes.free()
-    unsafe spaceCount = 0
+    unsafe spaces.free()
   }
 }
 

@@ -55,7 +55,8 @@ extension Transaction {
     unsafe try checkWritable(key, value.count)
     _ = try currentSnapshot()
     prepareWriting()
-    let entry = unsafe unlockedEntry(of: key)
+    // It may have locked the key, and deleted it.
+    let entry = unsafe try entry(of: key)
     if case .value = unsafe try own(entry, key) { return false }
     unsafe put(entry, value)
     return true
@@ -164,9 +165,9 @@ extension Transaction {
   /// The entry of a key that is locked here, if it is at all.
   @inline(__always)
   private func unlockedEntry(of key: UnsafeRawBufferPointer) -> Int {
+    if unsafe writes.isDeferred(key) { settle() }
     // A key is locked, and then written: the entry is there already.
     if let recent = unsafe writes.recentEntry(key) { return recent }
-    if unsafe writes.isDeferred(key) { settle() }
     // Others look into a write set that has a claim.
     guard let claim else { return unsafe writes.findOrAdd(key, &arena) }
     claim.latch.lock()

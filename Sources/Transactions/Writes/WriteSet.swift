@@ -42,15 +42,12 @@ struct WriteEntry: BitwiseCopyable {
   var kind: UInt8 = unsafe WriteEntry.none
   /// The lock that the transaction holds on the key: 0 or a `LockStrength`.
   var strength: UInt8 = 0
-  /// Whether the lock is recorded here alone (LockTable+Claims.swift).
-  var isClaimed = false
-  /// The strength that the key's staged record has, as far as that is known: see `stagedStrengthToTell`.
+  /// As much of it as is recorded here alone (LockTable+Claims.swift), and so by the staged record. The lock table has the rest.
+  var claimedStrength: UInt8 = 0
+  /// The strength that the key's staged record has, as far as that is known.
   var stagedStrength: UInt8 = 0
   /// Nothing is staged for the key.
   var isUnstaged = false
-
-  /// What a staged record has to say of the lock: those that the lock table has a node for are found there.
-  var stagedStrengthToTell: UInt8 { unsafe isClaimed ? strength : 0 }
 
   var keyBytes: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: key, count: Int(keyCount)) }
   var valueBytes: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: value, count: Int(valueCount)) }
@@ -83,6 +80,7 @@ struct WriteSet {
   private(set) var entries = unsafe RawList<WriteEntry>()
   private(set) var index = unsafe KeyIndex()
   private(set) var ranges = unsafe RawList<RangeDeletion>()
+  private var cover = unsafe RangeCover()
   private var undo = unsafe RawList<UndoRecord>()
   /// Writes that the index does not have yet; see DeferredWrites.swift.
   private var deferred = unsafe DeferredWrites()
@@ -119,7 +117,7 @@ struct WriteSet {
   /// Whether a cursor over `range` has anything to look up.
   func touches(_ range: KeyRange) -> Bool {
     if unsafe isUntouched { return false }
-    if unsafe !ranges.isEmpty { return true }
+    if unsafe mayHaveRangeDeletions(in: range) { return true }
     let first = unsafe range.lower.withUnsafeBytes { unsafe index.lowerBound($0, in: entries) }
     guard unsafe !index.isEnd(first) else { return false }
     return unsafe range.contains(entries.key(index.identifier(at: first)))
@@ -216,13 +214,13 @@ struct WriteSet {
   func setClaimed(_ entry: Int, _ strength: UInt8) {
     let entry = unsafe entries.pointer(entry)
     unsafe entry.pointee.strength = strength
-    unsafe entry.pointee.isClaimed = strength > 0
+    unsafe entry.pointee.claimedStrength = strength
   }
 
   /// The strength of a lock that is recorded here alone, or nil.
   func claim(_ entry: Int) -> UInt8? {
     let entry = unsafe entries.pointer(entry)
-    return unsafe entry.pointee.isClaimed ? entry.pointee.strength : nil
+    return unsafe entry.pointee.claimedStrength > 0 ? entry.pointee.claimedStrength : nil
   }
 
   /// Whether any key in `range` is locked here alone.
@@ -270,10 +268,11 @@ struct WriteSet {
     return unsafe !ranges.isEmpty && isRangeDeleted(key, asOf: sequence) ? .deleted : .nothing
   }
 
-  var hasRangeDeletions: Bool { unsafe ranges.count > 0 }
+  func mayHaveRangeDeletions(in range: KeyRange) -> Bool { unsafe !ranges.isEmpty && cover.overlaps(range) }
 
   /// - Parameter first: operations up to it do not count.
   func isRangeDeleted(_ key: UnsafeRawBufferPointer, after first: UInt64 = 0, asOf sequence: UInt64) -> Bool {
+    guard unsafe !ranges.isEmpty && cover.contains(key) else { return false }
     for index in 0..<(unsafe ranges.count) {
       let range = unsafe ranges.pointer(index)
       if unsafe range.pointee.sequence <= sequence && range.pointee.sequence > first && range.pointee.contains(key) {
@@ -340,11 +339,16 @@ struct WriteSet {
     }
     let start = unsafe arena.copy(start)
     let end = unsafe arena.copy(end)
-    unsafe ranges.append(
+    unsafe add(
       RangeDeletion(
         start: start.baseAddress, end: end.baseAddress, startCount: UInt32(truncatingIfNeeded: start.count),
         endCount: UInt32(truncatingIfNeeded: end.count), sequence: sequence))
-    unsafe writeSizeBytes += start.count + end.count
+  }
+
+  private mutating func add(_ range: RangeDeletion) {
+    unsafe ranges.append(range)
+    unsafe cover.add(range)
+    unsafe writeSizeBytes += Int(range.startCount) + Int(range.endCount)
   }
 
   // MARK: Points to return to
@@ -359,6 +363,9 @@ struct WriteSet {
   mutating func openSavepoint() -> Mark {
     unsafe assert(deferred.isEmpty)
     unsafe openSavepoints += 1
+    // A number of its own: locks have none, and those before it are staged apart from those behind it.
+    unsafe sequence &+= 1
+    defer { unsafe sequence &+= 1 }
     unsafe barrier = unsafe sequence
     return unsafe Mark(sequence: sequence, undoIdentifier: undoBase + UInt64(undo.count), rangeCount: ranges.count)
   }
@@ -473,8 +480,7 @@ struct WriteSet {
       var range = unsafe ranges[index]
       unsafe range.start = unsafe arena.copy(range.startBytes).baseAddress
       unsafe range.end = unsafe arena.copy(range.endBytes).baseAddress
-      unsafe next.ranges.append(range)
-      unsafe next.writeSizeBytes += Int(range.startCount) + Int(range.endCount)
+      unsafe next.add(range)
     }
     return unsafe next
   }
@@ -484,7 +490,7 @@ struct WriteSet {
     let kept = unsafe findOrAdd(entry.keyBytes, &arena)
     let place = unsafe entries.pointer(kept)
     unsafe place.pointee.strength = unsafe entry.strength
-    unsafe place.pointee.isClaimed = unsafe entry.isClaimed
+    unsafe place.pointee.claimedStrength = unsafe entry.claimedStrength
     unsafe place.pointee.stagedStrength = unsafe entry.stagedStrength
     return kept
   }
@@ -495,7 +501,7 @@ struct WriteSet {
     unsafe entry.pointee.isUnstaged = strength == nil
     guard let strength, strength > 0 else { return }
     unsafe entry.pointee.strength = strength
-    unsafe entry.pointee.isClaimed = true
+    unsafe entry.pointee.claimedStrength = strength
     unsafe entry.pointee.stagedStrength = strength
   }
 
@@ -509,6 +515,15 @@ struct WriteSet {
   }
 
   // MARK: Ending
+
+  /// For who goes through all entries in the order of their keys: they, and their bytes, lie in the order of the writes.
+  @inline(__always)
+  func fetchAhead(of position: KeyIndex.Position) {
+    guard let near = unsafe index.identifier(6, behind: position) else { return }
+    unsafe prefetch(address: entries[Int(near)].key)
+    unsafe prefetch(address: entries[Int(near)].value)
+    if let far = unsafe index.identifier(12, behind: position) { unsafe prefetch(address: entries.pointer(Int(far))) }
+  }
 
   /// Announces the values that `encode` will read.
   func expect(in drain: inout ArenaDrain) {
@@ -533,6 +548,7 @@ struct WriteSet {
     var last: UnsafeRawBufferPointer?
     while unsafe !index.isEnd(position) {
       let entry = unsafe entries.pointer(Int(index.identifier(at: position)))
+      unsafe fetchAhead(of: position)
       // Every node applies them in this order.
       unsafe check(
         last.map { unsafe compareKeys($0, entry.pointee.keyBytes) >= 0 } ?? false ? "a batch's keys descend" : nil)
@@ -554,6 +570,7 @@ struct WriteSet {
     unsafe entries.free()
     unsafe index.free()
     unsafe ranges.free()
+    unsafe cover.free()
     unsafe undo.free()
     unsafe shown.free()
   }
