@@ -17,6 +17,7 @@ final class CheckRule {
   /// The constraint's number, or that of its index, if it can be deferred.
   let deferrable: ObjectID?
   let isInitiallyDeferred: Bool
+  private var prepared: PreparedForeignKey?
 
   /// - Parameter action: of a foreign key, what becomes of the rows that refer. Only a refusal without one can wait for the commit.
   init(_ kind: Kind, action: ForeignKey.Action = .noAction) {
@@ -31,6 +32,18 @@ final class CheckRule {
       case .unique(_, let index): (index.id, true, index.initiallyDeferred)
       }
     (deferrable, isInitiallyDeferred) = (isDeferrable ? id : nil, isDeferrable && isDeferred)
+  }
+
+  /// Its foreign key; nil if it is about none, or that is gone with one of its tables.
+  func foreignKey(in catalog: CatalogSnapshot) -> PreparedForeignKey? {
+    if let prepared, prepared.catalogSerial == catalog.serial { return prepared }
+    switch kind {
+    case .reference(let table, let key): prepared = PreparedForeignKey(key, of: table.id, catalog)
+    case .referenced(let table, let other):
+      prepared = PreparedForeignKey(other.key, of: other.table, numbering: catalog.tables[table.id] ?? table, catalog)
+    case .trigger, .unique: break
+    }
+    return prepared
   }
 
   var isReference: Bool {

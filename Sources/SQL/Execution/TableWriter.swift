@@ -450,11 +450,16 @@ final class TableWriter {
     for foreign in foreignKeys where foreign.key.columns.contains(where: { !isSame(old, new, $0 - 1) }) {
       try require(foreign, new)
     }
-    for reference in referencing where reference.key.referencedColumns.contains(where: { !isSame(old, new, $0 - 1) }) {
+    for reference in referencing where isRewritten(reference.key, old, new) {
       let columns = reference.key.referencedColumns
       release(reference, old, new: columns.map { Datum(new[$0 - 1]) })
     }
     try makeRoom(transaction)
+  }
+
+  /// Whether a referenced key has changed, if only to an equal value (1.0 to 1.00, a `citext` in capitals): that cascades, too.
+  private func isRewritten(_ key: ForeignKey, _ old: ValueBuffer, _ new: ValueBuffer) -> Bool {
+    key.referencedColumns.contains { !old[$0 - 1].isIdentical(to: new[$0 - 1]) }
   }
 
   private func isSame(_ old: ValueBuffer, _ new: ValueBuffer, _ place: Int) -> Bool {
@@ -544,7 +549,7 @@ final class TableWriter {
       let columns = reference.key.referencedColumns
       // A row that leaves the table which is referred to is deleted there.
       let kept = moved.flatMap { $0.to.ancestors.contains(reference.key.referencedTable) ? $0.row : nil }
-      if let kept, columns.allSatisfy({ isSame(old, kept, $0 - 1) }) { continue }
+      if let kept, !isRewritten(reference.key, old, kept) { continue }
       release(reference, old, new: kept.map { new in columns.map { Datum(new[$0 - 1]) } })
     }
     unsafe delta -= 1
@@ -560,9 +565,8 @@ final class TableWriter {
 
   private func require(_ own: (key: ForeignKey, rule: CheckRule), _ row: ValueBuffer) throws(SQLError) {
     let foreign = own.key
-    let values = foreign.columns.map { row[$0 - 1] }
-    let nulls = values.filter(\.isNull).count
-    if nulls == values.count { return }
+    let nulls = foreign.columns.count { row[$0 - 1].isNull }
+    if nulls == foreign.columns.count { return }
     if nulls > 0 {
       guard foreign.matchFull else { return }
       throw SQLError(
@@ -572,14 +576,14 @@ final class TableWriter {
         table: table.name,
         constraint: foreign.name)
     }
-    pending.append(PendingCheck(rule: own.rule, new: values.map { Datum($0) }))
+    pending.append(PendingCheck(rule: own.rule, new: foreign.columns.map { Datum(row[$0 - 1]) }))
   }
 
   private func release(_ reference: Referrer, _ old: ValueBuffer, new: [Datum]?) {
-    let values = reference.key.referencedColumns.map { old[$0 - 1] }
-    if values.contains(where: \.isNull) { return }
+    let columns = reference.key.referencedColumns
+    if columns.contains(where: { old[$0 - 1].isNull }) { return }
     let rule = new == nil ? reference.onDelete : reference.onUpdate
-    pending.append(PendingCheck(rule: rule, old: values.map { Datum($0) }, new: new))
+    pending.append(PendingCheck(rule: rule, old: columns.map { Datum(old[$0 - 1]) }, new: new))
   }
 
   /// The change of the table's size since it was last asked for.

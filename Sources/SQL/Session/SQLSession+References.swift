@@ -29,8 +29,11 @@ extension SQLSession {
     try checkInterrupt()
     let (old, new) = (check.old, check.new)
     switch check.rule.kind {
-    case .reference(let table, let key): try require(table, key, new ?? [], transaction)
-    case .referenced(let table, let reference): try referenced(table, reference, old ?? [], new, transaction)
+    case .reference:
+      if let foreign = check.rule.foreignKey(in: try catalog()) { try require(foreign, new ?? [], transaction) }
+    case .referenced(let table, _):
+      guard let foreign = check.rule.foreignKey(in: try catalog()) else { return }
+      try referenced(table, foreign, old ?? [], new, transaction)
     case .trigger(let trigger): try fire(trigger, old: old, new: new)
     case .unique(let table, let index): try requireSingle(table, index, new ?? [], transaction)
     }
@@ -46,13 +49,14 @@ extension SQLSession {
   /// Those lock nothing yet: another session may be about to bring the row, or, before a commit, to replace it.
   func shorten(_ pending: PendingChecks, mayDrop: Bool, _ transaction: Transaction) throws(SQLError) {
     let isReplica = isReplica
+    let catalog = try catalog()
     var awaited: Set<AwaitedRow> = []
     try pending.shorten { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica { return check.rule.isReference }
-      guard mayDrop, case .reference(_, let key) = check.rule.kind, let values = check.new else { return false }
-      if !deferredChecks.isDeferred(check.rule), let parent = try catalog().tables[key.referencedTable],
-        try holdsReferenced(parent, key, values, locksMissing: false, transaction)
+      guard mayDrop, case .reference = check.rule.kind, let values = check.new else { return false }
+      if !deferredChecks.isDeferred(check.rule), let foreign = check.rule.foreignKey(in: catalog),
+        try holdsReferenced(foreign, values, locksMissing: false, transaction)
       {
         return true
       }
@@ -78,23 +82,17 @@ extension SQLSession {
   }
 
   /// The values must be a key of the referenced table, now and until the transaction ends.
-  private func require(
-    _ table: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
-  ) throws(SQLError) {
-    let catalog = try catalog()
-    guard let parent = catalog.tables[key.referencedTable] else { return }
-    if try holdsReferenced(parent, key, values, locksMissing: true, transaction) { return }
+  private func require(_ foreign: PreparedForeignKey, _ values: [Datum], _ transaction: Transaction) throws(SQLError) {
+    if try holdsReferenced(foreign, values, locksMissing: true, transaction) { return }
     // Where the check was put off, the row may have been changed or removed since.
-    let child = catalog.tables[table.id] ?? table
-    let condition = key.columns.enumerated().map { "\(SQLWriter.quoted(child.column($1).name)) = $\($0 + 1)" }
-    let text = "SELECT 1 FROM \(try rows(of: child)) WHERE \(condition.joined(separator: " AND ")) LIMIT 1"
-    guard try runReference(text, values, key, child) > 0 else { return }
-    if transaction.isolation == .repeatableRead { try refuseVanishedRow(parent, key, values, transaction) }
+    guard try runReference(foreign.selectOne, values, foreign.parameterTypes) > 0 else { return }
+    if transaction.isolation == .repeatableRead { try refuseVanishedRow(foreign, values, transaction) }
+    let (table, parent, key) = (foreign.child, foreign.parent, foreign.key)
     throw SQLError(
       .foreignKeyViolation,
       "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"",
       detail: "Key \(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
-      schema: catalog.schema(table.schema)?.name, table: table.name, constraint: key.name)
+      schema: try catalog().schema(table.schema)?.name, table: table.name, constraint: key.name)
   }
 
   /// Whether rows of `table` refer to none of `parent`: one join for all of them.
@@ -103,20 +101,17 @@ extension SQLSession {
     let equal = zip(own, key.referencedColumns).map { "\($0) = p.\(SQLWriter.quoted(parent.column($1).name))" }
     let refers = own.map { "\($0) IS NOT NULL" }.joined(separator: key.matchFull ? " OR " : " AND ")
     let text = """
-      SELECT count(*) FROM \(try rows(of: table)) c WHERE (\(refers)) AND NOT EXISTS (
-        SELECT FROM \(try rows(of: parent)) p WHERE \(equal.joined(separator: " AND "))) HAVING count(*) > 0
+      SELECT count(*) FROM \(try catalog().ownRows(of: table)) c WHERE (\(refers)) AND NOT EXISTS (
+        SELECT FROM \(try catalog().ownRows(of: parent)) p WHERE \(equal.joined(separator: " AND "))) HAVING count(*) > 0
       """
-    return try runReference(text, [], key, table) > 0
+    return try runReference(text, [], []) > 0
   }
 
   /// The referenced row is gone. While the snapshot shows it, that is a conflict with who took it away, and no violation.
   private func refuseVanishedRow(
-    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
+    _ foreign: PreparedForeignKey, _ values: [Datum], _ transaction: Transaction
   ) throws(SQLError) {
-    var bytes = ByteBuffer(capacity: 64)
-    let names = key.referencedColumns.map { parent.column($0).name }
-    guard try entry(of: key, names, values, into: &bytes) != nil else { return }
-    let entry = unsafe Array(bytes.bytes.buffer)
+    guard let entry = try foreign.entry(values, self)?.key.array else { return }
     try sqlErrors { () throws(TransactionError) in
       if try transaction.get(entry) != nil { try transaction.needNewerSnapshot(for: entry) }
     }
@@ -126,62 +121,17 @@ extension SQLSession {
   ///
   /// - Parameter locksMissing: also where it is not to be seen, and so waits for whoever is writing it.
   private func holdsReferenced(
-    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], locksMissing: Bool, _ transaction: Transaction
+    _ foreign: PreparedForeignKey, _ values: [Datum], locksMissing: Bool, _ transaction: Transaction
   ) throws(SQLError) -> Bool {
-    let names = key.referencedColumns.map { parent.column($0).name }
-    var bytes = ByteBuffer(capacity: 64)
-    guard let (table, index) = try entry(of: key, names, values, into: &bytes) else { return false }
-    if !locksMissing,
-      try sqlErrors({ () throws(TransactionError) in unsafe try transaction.getLatest(bytes.bytes.buffer) == nil })
-    {
-      return false
-    }
-    return try lockReferenced(table, index, bytes.bytes, transaction)
-  }
-
-  /// Writes the key of the entry that a row with these values has in the index that makes them a key.
-  ///
-  /// - Returns: the index, and its table: the referenced one, or its partition that would hold the row. Nil if there can be no
-  ///   such row.
-  private func entry(
-    of key: ForeignKey, _ names: [String], _ values: [Datum], into bytes: inout ByteBuffer
-  ) throws(SQLError) -> (TableDescriptor, IndexDescriptor)? {
-    let catalog = try catalog()
-    let arena = Arena()
-    defer { withExtendedLifetime(arena) {} }
-    guard var table = catalog.tables[key.referencedTable] else { return nil }
-    while table.isPartitioned {
-      let shape = table
-      guard let chooser = try partitionChooser(table),
-        let id = chooser.partition({ place in
-          names.firstIndex(of: shape.columns[place].name).map { values[$0].value(in: arena) }
-        }), let next = catalog.tables[id]
-      else { return nil }
-      table = next
-    }
-    guard let index = catalog.index(key.referencedIndex, of: table) else { return nil }
-    bytes.append(KeySpace.prefix(index.storage))
-    for part in index.keys {
-      guard let column = part.column, let position = names.firstIndex(of: table.column(column).name) else { continue }
-      let value = values[position].value(in: arena)
-      if value.kind == .int, part.type.id == .int4, Int32(exactly: value.int) == nil { return nil }
-      if value.kind == .int, part.type.id == .int2, Int16(exactly: value.int) == nil { return nil }
-      KeyCodec.append(
-        value, KeyColumn(part.type, descending: part.descending, nullsFirst: part.nullsFirst), to: &bytes)
-    }
-    return (table, index)
-  }
-
-  private func lockReferenced(
-    _ parent: TableDescriptor, _ index: IndexDescriptor, _ key: Bytes, _ transaction: Transaction
-  ) throws(SQLError) -> Bool {
+    guard let (key, target) = try foreign.entry(values, self) else { return false }
+    if !locksMissing, try !isPresent(key, transaction) { return false }
     func lock(_ row: Bytes) throws(SQLError) -> Bool {
       try sqlErrors { () throws(TransactionError) in
         _ = unsafe try transaction.lock(row.buffer, .keyShare, .wait)
         return unsafe try transaction.getLatest(row.buffer) != nil
       }
     }
-    if index.isPrimary { return try lock(key) }
+    if target.isPrimary { return try lock(key) }
     // While the lock is waited for, the entry may come to name another row: one with a new primary key, say.
     var rowKey = ByteBuffer(capacity: 64)
     var locked = ByteBuffer(capacity: 64)
@@ -189,7 +139,7 @@ extension SQLSession {
     while let entry = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.getLatest(key.buffer)
     }) {
       rowKey.removeAll()
-      try IndexEntry.rowKey(unsafe Bytes(entry), key: key, table: parent.storage, into: &rowKey)
+      try IndexEntry.rowKey(unsafe Bytes(entry), key: key, table: target.storage, into: &rowKey)
       if rowKey.bytes.equals(locked.bytes) { return isThere }
       isThere = try lock(rowKey.bytes)
       swap(&rowKey, &locked)
@@ -199,58 +149,42 @@ extension SQLSession {
 
   // MARK: The referenced side
 
+  /// - Parameter parent: the table, or the partition, whose row had the key `old`.
   private func referenced(
-    _ parent: TableDescriptor, _ reference: CatalogSnapshot.Reference, _ old: [Datum], _ new: [Datum]?,
+    _ parent: TableDescriptor, _ foreign: PreparedForeignKey, _ old: [Datum], _ new: [Datum]?,
     _ transaction: Transaction, action given: ForeignKey.Action? = nil
   ) throws(SQLError) {
-    let catalog = try catalog()
-    guard let child = catalog.tables[reference.table] else { return }
-    let key = reference.key
+    let (child, key) = (foreign.child, foreign.key)
     let action = given ?? (new == nil ? key.onDelete : key.onUpdate)
     // The key may be there again: another row took it, or this one came back. An action is for the row that had it.
-    if action == .noAction, try isPresent(parent, key, old, transaction) { return }
-    if transaction.isolation != .readCommitted { try refuseNewerRows(reference, child, old, transaction) }
-    let columns = key.columns.map { SQLWriter.quoted(child.column($0).name) }
-    let name = try rows(of: child)
-    let condition = columns.enumerated().map { "\($1) = $\($0 + 1)" }.joined(separator: " AND ")
+    if action == .noAction, let entry = try foreign.entry(old, self), try isPresent(entry.key, transaction) { return }
+    if transaction.isolation != .readCommitted { try refuseNewerRows(foreign, old, transaction) }
     switch action {
     case .noAction, .restrict:
-      let found = try runReference("SELECT 1 FROM \(name) WHERE \(condition) LIMIT 1", old, key, child)
+      let found = try runReference(foreign.selectOne, old, foreign.parameterTypes)
       guard found == 0 else {
         throw SQLError(
           .foreignKeyViolation,
           "update or delete on table \"\(parent.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
           detail:
             "Key \(describe(parent, key.referencedColumns, old)) is still referenced from table \"\(child.name)\".",
-          schema: catalog.schema(child.schema)?.name, table: child.name, constraint: key.name)
+          schema: try catalog().schema(child.schema)?.name, table: child.name, constraint: key.name)
       }
-    case .cascade:
-      if let new {
-        let sets = columns.enumerated().map { "\($1) = $\(old.count + $0 + 1)" }.joined(separator: ", ")
-        _ = try runReference("UPDATE \(name) SET \(sets) WHERE \(condition)", old + new, key, child)
-      } else {
-        _ = try runReference("DELETE FROM \(name) WHERE \(condition)", old, key, child)
-      }
-    case .setNull, .setDefault:
-      let chosen = new == nil && !key.setColumns.isEmpty ? key.setColumns : key.columns
-      let word = action == .setNull ? "NULL" : "DEFAULT"
-      let sets = chosen.map { "\(SQLWriter.quoted(child.column($0).name)) = \(word)" }.joined(separator: ", ")
-      _ = try runReference("UPDATE \(name) SET \(sets) WHERE \(condition)", old, key, child)
+    case .cascade, .setNull, .setDefault:
+      let values = action == .cascade ? old + (new ?? []) : old
+      _ = try runReference(new == nil ? foreign.onDelete : foreign.onUpdate, values, foreign.parameterTypes)
       // The default may be the very key that is gone: then no row has changed, and none was checked.
-      if action == .setDefault { try referenced(parent, reference, old, new, transaction, action: .noAction) }
+      if action == .setDefault { try referenced(parent, foreign, old, new, transaction, action: .noAction) }
     }
   }
 
   /// From repeatable read on a transaction does not see rows that began to refer to the key after its snapshot: if there
   /// are any, it needs a newer one. Serializable needs this too: whoever added them may run at a lower level.
   private func refuseNewerRows(
-    _ reference: CatalogSnapshot.Reference, _ child: TableDescriptor, _ values: [Datum], _ own: Transaction
+    _ foreign: PreparedForeignKey, _ values: [Datum], _ own: Transaction
   ) throws(SQLError) {
     let snapshot = try sqlErrors { () throws(TransactionError) in try own.snapshot }
-    let condition = reference.key.columns.enumerated().map {
-      "\(SQLWriter.quoted(child.column($1).name)) = $\($0 + 1)"
-    }
-    let text = "SELECT 1 FROM \(try rows(of: child)) WHERE \(condition.joined(separator: " AND "))"
+    guard database.manager.visibleVersion > snapshot else { return }
     func count(_ asOf: Version?) throws(SQLError) -> Int {
       let database = self.database
       let id = self.id
@@ -263,43 +197,30 @@ extension SQLSession {
         self.transaction = own
         probe.rollback()
       }
-      return try runReference(text, values, reference.key, child)
+      return try runReference(foreign.selectAll, values, foreign.parameterTypes)
     }
-    guard try count(nil) > count(snapshot) else { return }
-    try sqlErrors { () throws(TransactionError) in try own.needNewerSnapshot(for: KeySpace.range(child.storage)) }
-  }
-
-  private func isPresent(
-    _ parent: TableDescriptor, _ key: ForeignKey, _ values: [Datum], _ transaction: Transaction
-  ) throws(SQLError) -> Bool {
-    let names = key.referencedColumns.map { parent.column($0).name }
-    var bytes = ByteBuffer(capacity: 64)
-    guard try entry(of: key, names, values, into: &bytes) != nil else { return false }
-    return try sqlErrors { () throws(TransactionError) in
-      unsafe try transaction.getLatest(bytes.bytes.buffer) != nil
+    guard case let now = try count(nil), now > 0, try now > count(snapshot) else { return }
+    try sqlErrors { () throws(TransactionError) in try own.needNewerSnapshot(for: KeySpace.range(foreign.child.storage))
     }
   }
 
-  /// The table as these statements name it: without the tables that inherit from it, which do not have its foreign keys.
-  private func rows(of table: TableDescriptor) throws(SQLError) -> String {
-    let schema = try catalog().schema(table.schema)?.name ?? "public"
-    return "\(table.isPartitioned ? "" : "ONLY ")\(SQLWriter.quoted(schema)).\(SQLWriter.quoted(table.name))"
+  private func isPresent(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bool {
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.getLatest(key.buffer) != nil }
   }
 
-  /// Runs a statement of the system's own in the transaction; returns how many rows it gave or changed.
+  /// Runs a statement of the system's own in the transaction; returns how many rows it gave.
   private func runReference(
-    _ text: String, _ parameters: [Datum], _ key: ForeignKey, _ child: TableDescriptor
+    _ text: String, _ parameters: [Datum], _ types: [SQLType]
   ) throws(SQLError) -> Int {
     // Within functions these statements have writers of their own: one around them may be at work with the table's.
     let text = routines.depth > 0 ? text + " " : text
     isActingForKey = true
     defer { isActingForKey = false }
     let statement: PreparedStatement
-    if let known = referenceStatements[text] {
+    if let known = referenceStatements[text], types.starts(with: known.givenTypes) {
       statement = known
     } else {
-      let types = key.columns.map { SQLType(child.column($0).type.id) }
-      let all = Array((types + types).prefix(parameters.count))
+      let all = Array(types.prefix(parameters.count))
       guard let parsed = try SQLParser.parseStatement(text) else { return 0 }
       statement = PreparedStatement(text: text, statement: parsed.statement, position: 0, parameterTypes: all)
       statement.isInternal = true
@@ -311,7 +232,7 @@ extension SQLSession {
     }
     let runner = try self.runner(statement)
     var count = 0
-    let tag = unsafe try runner.run(self, parameters) { (_) throws(SQLError) in count += 1 }
-    return tag.hasPrefix("SELECT") ? count : Int(tag.split(separator: " ").last ?? "0") ?? 0
+    _ = unsafe try runner.run(self, parameters) { (_) throws(SQLError) in count += 1 }
+    return count
   }
 }
