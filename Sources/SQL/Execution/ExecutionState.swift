@@ -165,7 +165,7 @@ final class ExecutionState: EvaluationHost {
   /// Whether a WITH query changes rows.
   @exclusivity(unchecked) private(set) var hasModifyingParts = false
   /// Where parts of the statement change rows: the keys of the rows that were changed. A row is changed by one part, once.
-  @exclusivity(unchecked) var touched: Set<[UInt8]> = []
+  @exclusivity(unchecked) var touched: KeySet?
   /// The rows of system relations by who reads them, who may be a join or a subquery that begins anew for every row.
   private var systemRows: [ObjectIdentifier: SystemReading] = [:]
   /// Executions so far: tells operators that are opened again whether it is the same one.
@@ -232,7 +232,7 @@ final class ExecutionState: EvaluationHost {
     for subplan in subplans { subplan.forget() }
     for common in commons { common.forget() }
     if unsafe !working.isEmpty { unsafe working = [:] }
-    if unsafe !touched.isEmpty { unsafe touched = [] }
+    if unsafe hasModifyingParts { unsafe touched = nil }
   }
 
   /// Whether `begin` would change nothing, in a state that has neither parameters nor parts.

@@ -66,7 +66,7 @@ extension ModificationRunner {
     guard case .insert(let values)? = try clause(of: clauses, isMatched: false) else { return false }
     for place in values.indices { new[place] = unsafe try values[place].value(state.frame, &evaluator.context) }
     guard try insertNew() else { return false }
-    if isPart { _ = claim(writer.lastKey.array) }
+    if isPart { _ = claim(writer.lastKey) }
     return true
   }
 
@@ -87,7 +87,7 @@ extension ModificationRunner {
     for place in planned.rowPlaces { old[place] = state.frame[base + place] }
     var isLocked = false
     // Another transaction may move the row.
-    let matched = unsafe key.array
+    let matched = unsafe evaluator.arena.copy(key.bytes)
     while true {
       let strength: LockStrength
       let action = try clause(of: clauses, isMatched: true)
@@ -115,7 +115,7 @@ extension ModificationRunner {
         }
         try loadWhole()
       }
-      if isPart, unsafe !claim(key.array) { return false }
+      if isPart, unsafe !claim(key.bytes) { return false }
       visited.insert(matched)
       if case .update(let places, let values, _)? = action {
         try obeyPolicies(.mergeUpdate)

@@ -170,10 +170,8 @@ final class ModificationRunner {
       named.triggers = nil
       members?.finish()
       target = named
-      // A kept plan would keep them, too.
-      if !visited.isEmpty { visited = [] }
+      visited.removeAll()
       postponed = nil
-      if !changed.isEmpty { changed.removeAll(keepingCapacity: changed.count < 16) }
     }
     var count = 0
     // Where opening fails, too: a join reads one side of itself there.
@@ -351,6 +349,7 @@ final class ModificationRunner {
     let transaction = unsafe state.transaction!
     let lockedRow = lockedRow
     let isSame = try sqlErrors { () throws(TransactionError) in
+      guard unsafe transaction.mayHaveWrittenBehindView(key.bytes.buffer) else { return true }
       var before = lockedRow
       if before == nil { before = unsafe try transaction.get(key.bytes.buffer).map { unsafe Array($0) } }
       let now = unsafe try transaction.getLatest(key.bytes.buffer).map { unsafe Array($0) }
@@ -365,7 +364,10 @@ final class ModificationRunner {
   }
 
   /// Under a WITH that changes rows: notes that a row is changed; false if another part has changed it already.
-  func claim(_ key: [UInt8]) -> Bool { unsafe state.touched.insert(key).inserted }
+  func claim(_ key: Bytes) -> Bool {
+    if unsafe state.touched == nil { unsafe state.touched = KeySet() }
+    return unsafe state.touched?.insert(key) ?? false
+  }
 
   private func give(_ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void) throws(SQLError) {
     guard !returning.isEmpty else { return }
@@ -436,7 +438,7 @@ final class ModificationRunner {
     guard let conflict else {
       guard try insertNew() else { return false }
       try checkViews()
-      if isPart { _ = claim(writer.lastKey.array) }
+      if isPart { _ = claim(writer.lastKey) }
       if !returning.isEmpty { showInserted() }
       return true
     }
@@ -460,8 +462,8 @@ final class ModificationRunner {
       if members != nil { try collect(.insert, old: nil, new: new) }
       try checkViews()
       if conflict.update != nil {
-        changed.insert(writer.lastKey.array)
-        if isPart { _ = claim(writer.lastKey.array) }
+        visited.insert(writer.lastKey)
+        if isPart { _ = claim(writer.lastKey) }
       }
       showInserted()
       return true
@@ -470,7 +472,7 @@ final class ModificationRunner {
     unsafe key.removeAll()
     unsafe key.append(existing)
     // The row must be one that this statement has not touched: PostgreSQL refuses to change a row twice.
-    guard unsafe changed.insert(key.array).inserted, unsafe !isPart || claim(key.array) else {
+    guard unsafe visited.insert(key.bytes), unsafe !isPart || claim(key.bytes) else {
       throw SQLError(
         .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
         hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
@@ -500,7 +502,6 @@ final class ModificationRunner {
     unsafe hasRemoved = false
     state.frame[planned.bound.keySlot] = Value(writer.lastKey)
   }
-  private var changed: Set<[UInt8]> = []
 
   func loadOld(_ row: Bytes) throws(SQLError) {
     oldArena.reset()
@@ -535,14 +536,14 @@ final class ModificationRunner {
       unsafe try transaction.lock(key.bytes.buffer, lockStrength, .wait)
     }
     if outcome == .unchanged {
-      if isPart, unsafe !claim(key.array) { return false }
+      if isPart, unsafe !claim(key.bytes) { return false }
       for place in planned.rowPlaces { old[place] = state.frame[base + place] }
       try loadWhole()
       // The statement itself may have changed the row already: an update changes it once.
-      return unsafe !isJoined || visited.insert(key.array).inserted
+      return unsafe !isJoined || visited.insert(key.bytes)
     }
-    guard try readAgain(lockStrength), unsafe !isPart || claim(key.array) else { return false }
-    return unsafe !isJoined || visited.insert(key.array).inserted
+    guard try readAgain(lockStrength), unsafe !isPart || claim(key.bytes) else { return false }
+    return unsafe !isJoined || visited.insert(key.bytes)
   }
 
   /// Reads the row under `key`, which has changed, where and as it is now; false if it is gone or does not match any more.
@@ -576,7 +577,8 @@ final class ModificationRunner {
     guard let recheck else { return true }
     return unsafe try recheck.holds(state.frame, &evaluator.context)
   }
-  var visited: Set<[UInt8]> = []
+  /// The rows that it has changed, where one may come again.
+  var visited = KeySet()
   /// The row as it was locked, where that is newer than what the statement reads.
   var lockedRow: [UInt8]?
   /// Whether the same row may come more than once.
