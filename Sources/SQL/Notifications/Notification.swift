@@ -92,4 +92,9 @@ struct NotificationText: Hashable, Sendable {
   var channel: String
   var payload: String
   var sizeBytes: Int { channel.utf8.count + payload.utf8.count + 8 }
+
+  /// By bytes: to `String`, texts whose accents are composed differently are the same.
+  static func == (a: Self, b: Self) -> Bool {
+    a.payload.utf8.elementsEqual(b.payload.utf8) && a.channel.utf8.elementsEqual(b.channel.utf8)
+  }
 }
