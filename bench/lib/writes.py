@@ -1,7 +1,8 @@
 """Tables for statements/writes.sql. `refill()` gives them their rows anew, so that each run of a statement meets the same."""
 
 SCHEMA = """
-DROP TABLE IF EXISTS owner, account, entry, remark, plain, indexed, incoming, audited, audit, tagged, monthly, document CASCADE;
+DROP TABLE IF EXISTS owner, account, entry, remark, plain, indexed, incoming, audited, audit, tagged, monthly, document,
+  scratch CASCADE;
 CREATE TABLE incoming (id int PRIMARY KEY, scattered int, amount numeric(12, 2), code text, day date);
 INSERT INTO incoming
 SELECT i, i * 7919 % 100000 + 1, i % 9973 / 4.0, md5(i::text), date '2024-01-01' + i * 31 % 360 FROM generate_series(1, 100000) i;
@@ -12,6 +13,7 @@ CREATE TABLE account (id int PRIMARY KEY, code text UNIQUE);
 CREATE TABLE entry (id int PRIMARY KEY, account int REFERENCES account ON DELETE CASCADE ON UPDATE CASCADE, amount numeric);
 CREATE TABLE owner (id int PRIMARY KEY, code text UNIQUE);
 CREATE TABLE remark (id int PRIMARY KEY, owner text REFERENCES owner (code) DEFERRABLE INITIALLY DEFERRED);
+CREATE TABLE scratch (n int);
 CREATE TABLE tagged (id int PRIMARY KEY, tags int[]);
 CREATE TABLE document (id int PRIMARY KEY, seen int, body text);
 

@@ -168,3 +168,31 @@ CREATE INDEX by_code ON plain (code);
 -- before: CALL refill('indexed');
 ALTER TABLE indexed ALTER scattered TYPE bigint;
 -- after: SELECT count(*), sum(id), sum(scattered), sum(amount), max(code) FROM indexed; ALTER TABLE indexed ALTER scattered TYPE int;
+
+-- 34 all rows are updated, after another table was emptied
+-- before: CALL refill('plain');
+BEGIN; TRUNCATE scratch; UPDATE plain SET amount = amount + 1; COMMIT;
+-- after: SELECT count(*), sum(id), sum(amount) FROM plain;
+
+-- 35 scans after a table was emptied 300 times
+-- before: CALL refill('plain');
+DO $$ BEGIN
+  FOR i IN 1..300 LOOP TRUNCATE scratch; END LOOP;
+  FOR i IN 1..5 LOOP INSERT INTO scratch SELECT max(scattered) FROM plain; END LOOP;
+END $$;
+-- after: TABLE scratch;
+
+-- 36 rows are locked, and then taken one after another
+-- before: CALL refill('plain', '*', 20000);
+DO $$ BEGIN
+  PERFORM FROM plain FOR SHARE;
+  FOR i IN 1..3000 LOOP UPDATE plain SET amount = 0 WHERE id = (SELECT min(id) FROM plain WHERE id > i); END LOOP;
+END $$;
+-- after: SELECT count(*), sum(id), sum(amount) FROM plain;
+
+-- 37 the first row of a cursor FOR UPDATE
+-- before: CALL refill('plain', '*', 20000);
+DO $$ DECLARE c CURSOR FOR SELECT id FROM plain ORDER BY id FOR UPDATE; n int; BEGIN FOR i IN 1..300 LOOP
+  OPEN c; FETCH c INTO n; DELETE FROM plain WHERE id = n; CLOSE c;
+END LOOP; END $$;
+-- after: SELECT count(*), sum(id), sum(amount) FROM plain;
