@@ -377,10 +377,12 @@ extension Binder {
         whole = .column(slot, value.type)
         continue
       }
-      let (key, given) = try routineCall(call, at: position)
+      let (key, given, fitting) = try routineCall(call, at: position)
       let name = Binder.plain(key)
       var arguments: [TypedExpression] = []
       for argument in given { arguments.append(try bind(argument.value, outer, .fromFunction)) }
+      let named = try arranged(arguments, by: fitting)
+      if let named { arguments = named.arguments }
       let single = items.count == 1 ? reference.alias?.name : nil
       if resolver.registry.functions(named: key).isAggregate {
         throw SQLError(
@@ -395,7 +397,7 @@ extension Binder {
         if let populated = try population(name, arguments, definitions, at: here) {
           resolved = populated
         } else {
-          resolved = try resolve(key, arguments, call, at: here)
+          resolved = try resolve(key, arguments, call, among: named?.routines, at: here)
           if resolved.givesAnyRecord {
             resolved = try rows(of: resolved, definitions, at: here)
           } else if !definitions.isEmpty {
@@ -441,7 +443,7 @@ extension Binder {
           columns += fields
           continue
         }
-        let label = givenName(of: call) ?? single ?? call.name.name
+        let label = givenName(of: resolved) ?? single ?? call.name.name
         columns.append(ScopeColumn(name: label, expression: .column(slot, value.type)))
       }
     }

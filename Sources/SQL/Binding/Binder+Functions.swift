@@ -7,8 +7,8 @@ extension Binder {
     _ call: Syntax.FunctionCall, _ scope: Scope, _ clause: Clause, at position: Int?
   ) throws(SQLError) -> TypedExpression {
     var call = call
-    let key: String
-    (key, call.arguments) = try routineCall(call, at: position)
+    let (key, given, fitting) = try routineCall(call, at: position)
+    call.arguments = given
     let name = Binder.plain(key)
     if let ranking = WindowFunction(rawValue: name), call.over != nil {
       return try rankingCall(ranking, call, scope, clause, at: position)
@@ -27,6 +27,8 @@ extension Binder {
       }
       arguments.append(try bind(argument.value, scope, inner))
     }
+    let named = try arranged(arguments, by: fitting)
+    if let named { arguments = named.arguments }
     // Drivers give a parameter for what a function returns, and call it void.
     arguments.removeAll { argument in
       if case .parameter = argument.node { argument.type.id == .void } else { false }
@@ -66,7 +68,7 @@ extension Binder {
         throw SQLError(
           .wrongObjectType, "count(*) must be used to call a parameterless aggregate function", position: position)
       }
-      resolved = try resolve(key, arguments, call, at: position)
+      resolved = try resolve(key, arguments, call, among: named?.routines, at: position)
     }
     let calledBefore = callsVolatileRoutines
     note(call, resolved, arguments)

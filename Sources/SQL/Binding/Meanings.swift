@@ -332,14 +332,14 @@ extension Binder {
 
   /// The function that a call means. Older texts may call one of the user's by a name that something built in has too.
   func resolve(
-    _ name: String, _ arguments: [TypedExpression], _ call: Syntax.FunctionCall, at position: Int?
+    _ name: String, _ arguments: [TypedExpression], _ call: Syntax.FunctionCall, among: Set<UInt32>?, at position: Int?
   ) throws(SQLError) -> ResolvedCall {
     if let population = try population(Binder.plain(name), arguments, at: position) { return population }
     if call.variadic, let last = arguments.last, last.type.id != .unknown, !last.type.isArray {
       throw SQLError(
         .datatypeMismatch, "VARIADIC argument must be an array", position: last.position ?? position)
     }
-    do throws(SQLError) { return try resolver.call(name, arguments, at: position) } catch {
+    do throws(SQLError) { return try resolver.call(name, arguments, among: among, at: position) } catch {
       guard isStored, call.name.parts.count == 1, name.hasPrefix(Binder.builtInPrefix),
         error.state == .undefinedFunction,
         let schema = searchPath.first(where: { resolver.registry.hasFunction("\($0).\(call.name.name)") })

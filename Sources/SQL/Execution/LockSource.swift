@@ -35,6 +35,8 @@ final class LockSource: EvaluatingSource {
   }
 
   override func next() throws(SQLError) -> Bool {
+    // Locks take room as writes do.
+    try sqlErrors { () throws(TransactionError) in unsafe try state.transaction.makeRoom() }
     rows: while try nextInput() {
       arena.reset()
       var isChanged = false

@@ -66,7 +66,7 @@ extension Activation {
       switch statement {
       case .query, .insert, .update, .delete, .merge: break
       default:
-        try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
+        try session.innerUtility(prepared, statement, data, isVolatile: program.isVolatile)
         renew()
         continue
       }
@@ -74,7 +74,23 @@ extension Activation {
         _ = unsafe try run(prepared) { _ in }
         continue
       }
-      try give(prepared)
+      if program.descriptor?.kind == .procedure { try giveOutputs(prepared) } else { try give(prepared) }
+    }
+  }
+
+  /// The first row of a procedure's last statement goes to its OUT parameters.
+  private func giveOutputs(_ prepared: PreparedStatement) throws(SQLError) {
+    var first: [Value]?
+    let columns = unsafe try firstRow(prepared, limit: 1) { row in
+      if first == nil { first = unsafe row.map { $0.copied(into: resultArena) } }
+    }
+    let outputs = program.outputs
+    guard columns.count == outputs.count else {
+      throw mismatch("Final statement returns too \(columns.count < outputs.count ? "few" : "many") columns.")
+    }
+    for (index, output) in outputs.enumerated() {
+      guard case .slot(let slot) = output.place else { continue }
+      store(slot, try convert(first?[index] ?? .null, columns[index].type, output.type))
     }
   }
 

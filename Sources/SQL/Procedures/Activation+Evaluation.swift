@@ -265,7 +265,7 @@ extension Activation {
     _ prepared: PreparedStatement, limit: Int, _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> [ColumnDescription] {
     let runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
-    guard runner.canBeSuspended else {
+    guard runner.canBeStepped else {
       _ = unsafe try runner.run(session, [], lending: values, row)
       return runner.columns
     }

@@ -7,6 +7,7 @@ extension Activation {
 
   func sql(_ piece: Piece, _ into: Step.IntoStep?) throws(SQLError) {
     guard case .statement(let prepared) = try plan(piece), let statement = prepared.statement else { return }
+    if into != nil, !Activation.isOverRows(statement) { return try execute(prepared, data, into) }
     try run(prepared, statement, into, text: piece.fragment.text)
   }
 
@@ -24,7 +25,7 @@ extension Activation {
     do throws(SQLError) {
       guard Activation.isOverRows(statement) else {
         guard into == nil else { throw SQLError(.syntaxError, "INTO used with a command that cannot return data") }
-        if let tag = try session.innerUtility(prepared, statement, isVolatile: program.isVolatile) {
+        if let tag = try session.innerUtility(prepared, statement, arguments ?? data, isVolatile: program.isVolatile) {
           countRows(in: tag)
         }
         return renew()
@@ -97,7 +98,7 @@ extension Activation {
       }
     }
     let lent = arguments == nil ? values : nil
-    if isQuery, runner.canBeSuspended {
+    if isQuery, runner.canBeStepped {
       defer { runner.close() }
       try runner.open(session, arguments ?? [], lending: lent)
       while count < (into.isStrict ? 2 : 1), try runner.next() { try unsafe take(runner.output.buffer) }
@@ -123,25 +124,38 @@ extension Activation {
 
   /// CALL: what the procedure's OUT parameters hold goes back into the variables that were given.
   func call(_ call: Syntax.Call, _ arguments: [(value: Piece, target: Step.Target?)]) throws(SQLError) {
-    var given: [(value: Value, type: SQLType)] = []
-    for argument in arguments { given.append(try value(argument.value)) }
     let binder = try session.makeBinder()
-    var places: [Int] = []
-    let (routine, resolved) = try session.procedure(call.call, binder) { (place, _) throws(SQLError) in
-      places.append(place)
-      return .constant(.null, given[place].type)
+    var given: [TypedExpression] = []
+    var computed: [Value?] = []
+    for (written, argument) in zip(call.call.arguments, arguments) {
+      switch written.value.kind {
+      case .null, .string:
+        // It has the type of its parameter.
+        given.append(try binder.bind(written.value, Scope(parent: nil), .parameters))
+        computed.append(nil)
+      default:
+        let (value, type) = try value(argument.value)
+        given.append(.constant(.null, type))
+        computed.append(value)
+      }
     }
-    let inputs = ValueBuffer(places.count)
-    for (index, place) in places.enumerated() {
-      inputs[index] = try convert(given[place].value, given[place].type, resolved.arguments[index].type)
+    let bound = try binder.procedure(call.call, given)
+    let inputs = ValueBuffer(bound.arguments.count)
+    for (index, argument) in bound.arguments.enumerated() {
+      if case .given(let place) = bound.arrangement.inputs[index], let value = computed[place] {
+        inputs[index] = try convert(value, given[place].type, argument.type)
+      } else {
+        let compiled = try CompiledExpression(argument.withoutPositions)
+        defer { withExtendedLifetime(compiled) {} }
+        inputs[index] = unsafe try compiled.evaluate(row: values.pointer, &evaluator.context).copied(
+          into: evaluator.arena)
+      }
     }
-    let row = try session.run(routine, inputs.arguments, into: evaluator.arena)
+    let row = try session.run(bound, inputs.arguments, into: evaluator.arena)
     renew()
     guard let row else { return }
-    var output = 0
-    for (index, parameter) in routine.descriptor.parameters.enumerated() where parameter.isOutput {
-      defer { output += 1 }
-      guard index < arguments.count else { continue }
+    for (output, parameter) in bound.routine.descriptor.outputs.enumerated() {
+      guard let index = bound.arrangement.outputs[output] else { continue }
       guard let target = arguments[index].target else {
         throw SQLError(
           .syntaxError,
@@ -231,12 +245,8 @@ extension Activation {
     let mayTerminate = session.routines.termination.isAllowed
     session.routines.termination.isAllowed = false
     defer { session.routines.termination.isAllowed = mayTerminate }
-    if case .call = statement {
-      guard into == nil, arguments.isEmpty else {
-        throw SQLError(.featureNotSupported, "EXECUTE of CALL with INTO or USING is not supported", hint: "Say CALL.")
-      }
-      try session.innerUtility(prepared, statement, isVolatile: program.isVolatile)
-      return
+    if case .call = statement, into != nil {
+      throw SQLError(.featureNotSupported, "EXECUTE of CALL with INTO is not supported", hint: "Say CALL.")
     }
     try run(prepared, statement, into, text: given.text, isDynamic: true, arguments)
   }

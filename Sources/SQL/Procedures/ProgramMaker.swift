@@ -137,7 +137,9 @@ struct ProgramMaker {
       let words = Set(level.variables.keys).union([descriptor.name])
       var content = Syntax.Fragment.Content.statement(statement.statement)
       let isLast = index == parsed.count - 1
-      if isLast, !program.returnsSet, program.columns.isEmpty, let value = statement.statement.onlyValue {
+      if isLast, descriptor.kind != .procedure, !program.returnsSet, program.columns.isEmpty,
+        let value = statement.statement.onlyValue
+      {
         content = .expression(value)
       }
       pieces.append(Piece(Syntax.Fragment(content: content, text: text, words: words), level, wanted: nil))

@@ -265,21 +265,21 @@ extension FunctionRegistry {
 /// What stands in the registry for a routine.
 enum RoutineEntry {
   /// The arguments as the routine has them: those of a variadic tail as one array.
-  private static func gathered(
-    _ arguments: Arguments, _ fixed: Int, _ variadic: TypeID?, _ known: [SQLType], _ context: EvaluationContext,
-    _ body: (Arguments) throws(SQLError) -> Value
-  ) throws(SQLError) -> Value {
+  static func gathered<T>(
+    _ arguments: Arguments, _ fixed: Int, _ variadic: TypeID?, _ known: [SQLType], _ arena: Arena,
+    _ body: (Arguments) throws(SQLError) -> T
+  ) throws(SQLError) -> T {
     guard let variadic else { return try body(arguments) }
     let element = variadic.isPolymorphic && known.count > fixed ? known[fixed].id : variadic
     let all = ValueBuffer(fixed + 1)
     for index in 0..<fixed { all[index] = arguments[index] }
     let rest = (fixed..<arguments.count).map { arguments[$0] }
-    all[fixed] = try ArrayBuilder.make(rest, element: element, context.arena)
+    all[fixed] = try ArrayBuilder.make(rest, element: element, arena)
     return try body(all.arguments)
   }
 
   /// The types of a polymorphic function's parameters in a call, a variadic tail as one array.
-  private static func parameters(_ known: [SQLType]?, _ fixed: Int, _ variadic: TypeID?) -> [SQLType] {
+  static func parameters(_ known: [SQLType]?, _ fixed: Int, _ variadic: TypeID?) -> [SQLType] {
     guard let known, variadic != nil, known.count > fixed else { return known ?? [] }
     return known.prefix(fixed) + [SQLType.array(of: known[fixed].id) ?? .text]
   }
@@ -304,7 +304,7 @@ enum RoutineEntry {
       strict: descriptor.isStrict, specialise: specialise, routine: descriptor.id.rawValue
     ) { (arguments, context) throws(SQLError) in
       let services = try ExecutionState.of(context).services
-      return try gathered(arguments, types.count, variadic, known ?? [], context) { (all) throws(SQLError) in
+      return try gathered(arguments, types.count, variadic, known ?? [], context.arena) { (all) throws(SQLError) in
         try services.call(routine, parameters(known, types.count, variadic), all, into: context.arena)
       }
     }
@@ -336,10 +336,8 @@ enum RoutineEntry {
       routine: descriptor.id.rawValue
     ) { (arguments, context) throws(SQLError) in
       let services = try ExecutionState.of(context).services
-      var rows: KeptRows?
-      _ = try gathered(arguments, types.count, variadic, known ?? [], context) { (all) throws(SQLError) in
-        rows = try services.rows(of: routine, parameters(known, types.count, variadic), all)
-        return .null
+      let rows = try gathered(arguments, types.count, variadic, known ?? [], context.arena) { (all) throws(SQLError) in
+        try services.rows(of: routine, parameters(known, types.count, variadic), all)
       }
       return KeptIterator(rows, width: columns.count)
     }

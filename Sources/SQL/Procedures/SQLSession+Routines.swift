@@ -188,7 +188,8 @@ extension SQLSession {
   /// A statement that is not over rows; gives its tag, if it has one.
   @discardableResult
   func innerUtility(
-    _ prepared: PreparedStatement, _ statement: Syntax.Statement, isVolatile: Bool
+    _ prepared: PreparedStatement, _ statement: Syntax.Statement, _ parameters: @autoclosure () -> [Datum],
+    isVolatile: Bool
   ) throws(SQLError) -> String? {
     switch statement {
     case .transaction(let control):
@@ -211,7 +212,12 @@ extension SQLSession {
     stepAside()
     if isVolatile, transaction?.isolation == .readCommitted { try freshSnapshot() }
     if !statement.leavesTransactionUntouched { hasRun = true }
-    let tag = try utility(statement, prepared, [], InnerSink(self))
+    let values: [Datum] =
+      switch statement {
+      case .call, .createTableAs: parameters()
+      default: []
+      }
+    let tag = try utility(statement, prepared, values, InnerSink(self))
     refreshEpoch()
     return tag
   }

@@ -34,9 +34,7 @@ extension SQLSession {
     let alias = reference.alias?.name ?? table.name
     select.targets += target.names.map { Syntax.Target(expression: Syntax.Expression(.column([alias, $0]))) }
     query.body = .select(select)
-    let changed = PreparedStatement(
-      text: prepared.text, statement: .query(query), position: prepared.position, parameterTypes: prepared.givenTypes)
-    (changed.variables, changed.transitions) = (prepared.variables, prepared.transitions)
+    let changed = prepared.part(.query(query))
     // A query of aggregates gives no rows of the table.
     do throws(SQLError) { _ = try runner(changed) } catch  where error.state == .groupingError { return nil }
     return (changed, target)

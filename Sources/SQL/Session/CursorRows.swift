@@ -7,8 +7,8 @@ internal import Values
 //   DECLARE, Execute(limit)     FETCH, Execute            end of the query        COMMIT of WITH HOLD
 //   ─────────────────────────▶ stream, suspended ───────▶ rows that were kept ◀── the rest is computed
 //
-// A query that takes no locks and writes nothing is suspended between the calls, with a view of the transaction as it was
-// when it began (ReadView.swift). Any other is run to its end at once, and its rows are kept.
+// A query that writes nothing is suspended between the calls, with a view of the transaction as it was when it began
+// (ReadView.swift); one that locks rows only at read committed. Any other is run to its end at once, and its rows are kept.
 //
 // 1. A cursor that may be read backwards keeps the rows that were read (KeptRows.swift: beyond work_mem in a file); one
 //    that goes forward alone, and a portal, keep nothing.

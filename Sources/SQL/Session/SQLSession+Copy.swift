@@ -127,6 +127,7 @@ extension SQLSession {
     case .statement(let inner): statement = inner
     }
     let prepared = PreparedStatement(text: "", statement: statement, position: 0, parameterTypes: [])
+    prepared.isSimple = true
     let runner = try self.runner(prepared)
     try sink.copyOut(options.description(columnCount: runner.columns.count))
     if options.format == .binary { return "COPY \(try copyBinary(runner, sink))" }

@@ -83,13 +83,13 @@ extension SQLSession {
 
   /// Runs a definition, again where others have come between.
   func define(
-    _ statement: Syntax.Statement, _ text: String, _ sink: any ResultSink
+    _ statement: Syntax.Statement, _ prepared: PreparedStatement, _ parameters: [Datum], _ sink: any ResultSink
   ) throws(SQLError) -> String {
     let outer = definitionStart
     defer { definitionStart = outer }
     guard transaction?.isolation == .readCommitted else {
       definitionStart = nil
-      return try DefinitionRunner(self, sink, text).run(statement)
+      return try DefinitionRunner(self, sink, prepared, parameters).run(statement)
     }
     let notices = NoticeReserve(sink)
     var attempt = 0
@@ -97,7 +97,7 @@ extension SQLSession {
       definitionStart = nil
       let depth = beginSubtransaction()
       do throws(SQLError) {
-        let tag = try DefinitionRunner(self, notices, text).run(statement)
+        let tag = try DefinitionRunner(self, notices, prepared, parameters).run(statement)
         endSubtransaction(depth)
         notices.give()
         return tag

@@ -334,7 +334,7 @@ extension SQLSession {
   }
 
   /// Parameters that nothing gave a type are an error, as in PostgreSQL.
-  private static func settleParameters(_ binder: Binder) throws(SQLError) {
+  static func settleParameters(_ binder: Binder) throws(SQLError) {
     let types = binder.resolver.parameterTypes
     for n in binder.rowParameters where n <= types.count && types[n - 1].id == .unknown {
       _ = try binder.resolver.settle(TypedExpression(.parameter(n), .unknown))

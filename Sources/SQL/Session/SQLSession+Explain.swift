@@ -51,7 +51,7 @@ extension SQLSession {
     var statement = explain.statement
     var (values, types) = (parameters, prepared.givenTypes)
     var made: Syntax.CreateTableAs?
-    let definition = DefinitionRunner(self, sink, prepared.text)
+    let definition = DefinitionRunner(self, sink, prepared, parameters)
     if case .createTableAs(let create) = statement {
       if analyze { try beginDefinition() }
       let schema = try definition.schema(for: create.name, create.persistence)
@@ -79,7 +79,7 @@ extension SQLSession {
     let start = monotonicNanoseconds()
     func make(for values: ParameterValues?) throws(SQLError) -> (Binder, PlannedStatement) {
       let binder = try makeBinder(parameterTypes: types)
-      binder.variables = prepared.variables
+      (binder.variables, binder.transitions) = (prepared.variables, prepared.transitions)
       binder.allowInlinedQueries()
       return (binder, try SQLSession.plan(statement, binder, makePlanner(binder, values: values)))
     }

@@ -3,10 +3,14 @@ package import Syntax
 package import Values
 
 extension Syntax.Statement {
-  fileprivate var isOverRows: Bool {
+  /// The statement over rows that this one is, or has within it: its parameters are the only ones.
+  fileprivate var overRows: Syntax.Statement? {
     switch self {
-    case .query, .insert, .update, .delete, .merge: true
-    default: false
+    case .query, .insert, .update, .delete, .merge: self
+    case .explain(let explain): explain.statement.overRows
+    case .declareCursor(let declare): .query(declare.query)
+    case .createTableAs(let create): if case .query(let query) = create.source { .query(query) } else { nil }
+    default: nil
     }
   }
 }
@@ -125,12 +129,14 @@ extension SQLSession {
     try inTransaction { () throws(SQLError) in
       switch statement {
       case .query, .insert, .update, .delete, .merge: _ = try self.runner(prepared)
-      case .explain(let explain) where explain.statement.isOverRows:
-        // Its parameters are those of the statement that it explains.
-        let inner = PreparedStatement(text: text, statement: explain.statement, position: 0, parameterTypes: types)
-        _ = try self.plan(inner)
-        prepared.describe(parameterTypes: inner.parameterTypes, columns: try self.utilityColumns(statement))
-      default: prepared.describe(parameterTypes: types, columns: try self.utilityColumns(statement))
+      case .call(let call):
+        let binder = try self.binder(for: prepared)
+        let bound = try binder.procedure(call.call)
+        try SQLSession.settleParameters(binder)
+        prepared.describe(parameterTypes: binder.resolver.parameterTypes, columns: bound.columns)
+      default:
+        let inner = try statement.overRows.map { (inner) throws(SQLError) in try self.plan(prepared.part(inner)) }
+        prepared.describe(parameterTypes: inner?.parameterTypes ?? types, columns: self.utilityColumns(statement))
       }
     }
     return prepared
@@ -149,7 +155,7 @@ extension SQLSession {
   }
 
   /// The columns that a statement which is not over rows returns.
-  private func utilityColumns(_ statement: Syntax.Statement) throws(SQLError) -> [ColumnDescription]? {
+  private func utilityColumns(_ statement: Syntax.Statement) -> [ColumnDescription]? {
     switch statement {
     case .show(let show):
       if show.name == "all" {
@@ -165,11 +171,6 @@ extension SQLSession {
     case .fetch(let fetch):
       let name = fetch.cursor.text
       return fetch.isMove ? nil : cursors[name]?.columns ?? portals[name]?.columns
-    case .call(let call):
-      let outputs = try catalog().routines[call.call.name.name]?.first { $0.descriptor.kind == .procedure }?.descriptor
-        .outputs
-      guard let outputs, !outputs.isEmpty else { return nil }
-      return outputs.map { ColumnDescription(name: $0.name, type: $0.type) }
     default: return nil
     }
   }
@@ -340,7 +341,7 @@ extension SQLSession {
     if block == .none { block = .implicit }
     if transaction == nil { try begin(.init()) } else { try freshSnapshot() }
     let runner = try runner(portal.statement, for: .given(portal.parameters))
-    guard runner.canBeSuspended else { return false }
+    guard runner.canBeSuspended(in: transaction) else { return false }
     hasRun = true
     portal.rows = CursorRows(try RowStream(runner, self, portal.parameters), keepingIn: nil)
     portal.tag = "SELECT 0"

@@ -22,7 +22,7 @@ extension SQLSession {
       return "RESET"
     case .discard(let what): return try discard(what)
     case .prepare(let prepare): return try self.prepare(prepare)
-    case .execute(let execute): return try self.execute(execute, parameters, sink)
+    case .execute(let execute): return try self.execute(execute, sink)
     case .deallocate(let name):
       unrevertedChanges &+= 1
       guard let name else {
@@ -34,7 +34,7 @@ extension SQLSession {
           SQLState(rawValue: "26000"), "prepared statement \"\(name.text)\" does not exist")
       }
       return "DEALLOCATE"
-    case .declareCursor(let declare): return try self.declare(declare, prepared.text)
+    case .declareCursor(let declare): return try self.declare(declare, prepared, parameters)
     case .fetch(let fetch): return try self.fetch(fetch, sink)
     case .closeCursor(let name):
       guard let name else {
@@ -48,10 +48,10 @@ extension SQLSession {
     case .explain(let explain): return try self.explain(explain, prepared, parameters, sink)
     case .vacuum(let vacuum): return try self.vacuum(vacuum, sink)
     case .doBlock(let block): return try run(block)
-    case .call(let call): return try self.call(call, sink)
+    case .call(let call): return try self.call(call, prepared, parameters, sink)
     case .createExtension(let name, _, let ifNotExists):
       guard try catalog().extensions.contains(where: { $0.name == name.text }) else {
-        return try define(statement, prepared.text, sink)
+        return try define(statement, prepared, parameters, sink)
       }
       let exists = SQLError(.duplicateObject, "extension \"\(name.text)\" already exists", position: name.position)
       guard ifNotExists else { throw exists }
@@ -88,7 +88,7 @@ extension SQLSession {
     case .notify(let notify):
       try self.notify(notify.channel.text, notify.payload ?? "")
       return "NOTIFY"
-    default: return try define(statement, prepared.text, sink)
+    default: return try define(statement, prepared, parameters, sink)
     }
   }
 
@@ -292,7 +292,7 @@ extension SQLSession {
   }
 
   private func execute(
-    _ execute: Syntax.Execute, _ outer: [Datum], _ sink: any ResultSink
+    _ execute: Syntax.Execute, _ sink: any ResultSink
   ) throws(SQLError) -> String {
     let statement = try statement(for: execute)
     var hasShown = false
@@ -311,6 +311,7 @@ extension SQLSession {
   /// The values of expressions without columns, as values of `types`.
   func constants(_ expressions: [Syntax.Expression], _ types: [SQLType]) throws(SQLError) -> [Datum] {
     let binder = try makeBinder()
+    binder.resolver.allowsParameters = false
     var outputs: [OutputColumn] = []
     for (expression, type) in zip(expressions, types) {
       let bound = try binder.bind(expression, Scope(parent: nil), .parameters)
@@ -322,11 +323,11 @@ extension SQLSession {
   }
 
   /// The one row of expressions that need no table.
-  func evaluate(_ outputs: [OutputColumn], _ binder: Binder) throws(SQLError) -> [Datum] {
+  func evaluate(_ outputs: [OutputColumn], _ binder: Binder, _ parameters: [Datum] = []) throws(SQLError) -> [Datum] {
     let plan = makePlanner(binder).plan(BoundQuery(plan: .oneRow, columns: outputs))
     let runner = try StatementRunner(plan, self)
     var data: [Datum] = []
-    _ = unsafe try runner.run(self, []) { (row) throws(SQLError) in data = unsafe row.map { Datum($0) } }
+    _ = unsafe try runner.run(self, parameters) { (row) throws(SQLError) in data = unsafe row.map { Datum($0) } }
     return data
   }
 
@@ -336,7 +337,9 @@ extension SQLSession {
     SQLError(SQLState(rawValue: "34000"), "cursor \"\(name.text)\" does not exist")
   }
 
-  private func declare(_ declare: Syntax.DeclareCursor, _ text: String) throws(SQLError) -> String {
+  private func declare(_ declare: Syntax.DeclareCursor, _ prepared: PreparedStatement, _ parameters: [Datum])
+    throws(SQLError) -> String
+  {
     guard block != .none || declare.hold else {
       throw SQLError(.noActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks")
     }
@@ -345,14 +348,14 @@ extension SQLSession {
         .duplicateCursor, "cursor \"\(declare.name.text)\" already exists",
         position: place(declare.name.position))
     }
-    var statement = PreparedStatement(
-      text: text, statement: .query(declare.query), position: 0, parameterTypes: [])
+    var statement = prepared.part(.query(declare.query))
     var target: Cursor.Target?
     if let found = try updatable(statement) { (statement, target) = found }
-    let runner = try self.runner(statement)
+    let runner = try self.runner(statement, for: .given(parameters))
     let cursor = Cursor(
-      name: declare.name.text, statement: .query(declare.query), text: text, isScrollable: declare.scroll != false,
-      isHeld: declare.hold, rows: try rows(of: runner, [], keeps: declare.scroll != false || declare.hold),
+      name: declare.name.text, statement: .query(declare.query), text: prepared.text,
+      isScrollable: declare.scroll != false,
+      isHeld: declare.hold, rows: try rows(of: runner, parameters, keeps: declare.scroll != false || declare.hold),
       columns: runner.columns.dropLast(target?.names.count ?? 0))
     cursor.target = target
     cursor.depth = savepoints.count
@@ -362,7 +365,7 @@ extension SQLSession {
 
   /// The rows of a query, computed as they are asked for where it can be suspended, otherwise now.
   func rows(of runner: StatementRunner, _ parameters: [Datum], keeps: Bool) throws(SQLError) -> CursorRows {
-    guard runner.canBeSuspended, transaction != nil else {
+    guard runner.canBeSuspended(in: transaction) else {
       let rows = CursorRows(try keep(runner, parameters))
       rows.isOfModification = runner.modifies
       return rows

@@ -124,10 +124,14 @@ final class StatementRunner {
 
   // MARK: A row at a time
 
-  /// Whether the query can be suspended between rows: it takes no locks, writes nothing, and reads no older version, which
-  /// is kept for the statement alone.
-  var canBeSuspended: Bool {
-    !modifies && !state.takesLocks && !state.isViewed && !plan.readsOlderVersions
+  /// Whether the query can be read row by row, and left before its end: it writes nothing, and reads no older version, which is
+  /// kept for the statement alone.
+  var canBeStepped: Bool { !modifies && !state.isViewed && !plan.readsOlderVersions }
+
+  /// Whether other statements may come between its rows, too. From repeatable read on one that locks may have to run again.
+  func canBeSuspended(in transaction: Transaction?) -> Bool {
+    guard let transaction, canBeStepped else { return false }
+    return !state.takesLocks || transaction.isolation == .readCommitted && !transaction.isReadOnly
   }
 
   /// Whether it changes rows, itself or in WITH.
@@ -265,6 +269,13 @@ package final class PreparedStatement {
     self.parameterTypes = parameterTypes
     givenTypes = parameterTypes
     prepareTime = EvaluationContext.clock()
+  }
+
+  /// A statement within this one, or in its place: with the same parameters and variables.
+  func part(_ statement: Syntax.Statement) -> PreparedStatement {
+    let part = PreparedStatement(text: text, statement: statement, position: position, parameterTypes: parameterTypes)
+    (part.variables, part.transitions, part.isSimple) = (variables, transitions, isSimple)
+    return part
   }
 
   func describe(parameterTypes: [SQLType], columns: [ColumnDescription]?) {

@@ -85,12 +85,14 @@ package final class Resolver {
   /// The function that `name(arguments)` means, and its coerced arguments.
   ///
   /// - Throws: undefined_function (42883), ambiguous_function (42725), or what reading a literal throws.
+  /// - Parameter among: the numbers of the only functions that may be meant.
   package func call(
-    _ name: String, _ arguments: [TypedExpression], at position: Int?
+    _ name: String, _ arguments: [TypedExpression], among: Set<UInt32>? = nil, at position: Int?
   ) throws(SQLError) -> ResolvedCall {
     let actual = arguments.map(\.type.id)
     var candidates: [Candidate] = []
     func consider(_ types: [TypeID], _ variadic: TypeID?, _ defaults: Int, _ function: ResolvedFunction) {
+      if let among, !among.contains(function.routine) { return }
       if types.count == actual.count, variadic == nil {
         candidates.append(Candidate(types: types, function: function, entry: nil, isExpanded: false))
       } else if let variadic, actual.count > types.count {
@@ -397,5 +399,16 @@ package final class Resolver {
       }
     }
     return (coerced, binding)
+  }
+}
+
+extension ResolvedFunction {
+  /// pg_proc.oid of a function that is in the catalog; 0 for those that are built in.
+  package var routine: UInt32 {
+    switch self {
+    case .scalar(let function): function.routine
+    case .set(let function): function.routine
+    case .aggregate(let function): function.routine
+    }
   }
 }

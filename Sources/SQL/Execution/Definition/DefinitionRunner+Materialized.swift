@@ -17,6 +17,8 @@ extension DefinitionRunner {
       return "CREATE MATERIALIZED VIEW"
     }
     let binder = try definingBinder()
+    // They are refused below, in other words.
+    binder.resolver.allowsParameters = true
     binder.noteLiterals()
     let bound = try binder.bind(written, parent: nil)
     guard binder.resolver.parameterTypes.isEmpty else {

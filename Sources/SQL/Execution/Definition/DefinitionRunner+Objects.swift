@@ -34,9 +34,6 @@ extension DefinitionRunner {
     guard create.columns.count <= bound.columns.count else {
       throw SQLError(.syntaxError, "CREATE VIEW specifies more column names than columns")
     }
-    guard binder.resolver.parameterTypes.isEmpty else {
-      throw SQLError(.undefinedParameter, "there is no parameter $1")
-    }
     let dependencies = binder.relationsUsed.union(binder.resolver.relationsNamed)
     let readsTemporary = dependencies.contains { session.temporary?.records[$0] != nil }
     if readsTemporary, schema.id != .temporarySchema {

@@ -407,6 +407,7 @@ extension DefinitionRunner {
   private func source(of create: Syntax.CreateTableAs) throws(SQLError) -> (PreparedStatement, [Datum]) {
     switch create.source {
     case .query(let query):
+      if let given { return (given.statement.part(.query(query)), given.parameters) }
       return (PreparedStatement(text: text, statement: .query(query), position: 0, parameterTypes: []), [])
     case .execute(let execute):
       let known = try session.statement(for: execute)

@@ -22,6 +22,8 @@ final class DefinitionRunner {
   var retyped: Set<ObjectID> = []
   /// What runs the query of the table or the view that is made, where EXPLAIN tells of its work.
   var explained: StatementRunner?
+  /// The statement, with the values of its parameters or its function's variables: the query of CREATE TABLE AS reads them.
+  private(set) var given: (statement: PreparedStatement, parameters: [Datum])?
   /// What would go too, where somebody else decides about it.
   var gathered: [Dependent]?
 
@@ -29,6 +31,12 @@ final class DefinitionRunner {
     self.session = session
     self.sink = sink
     self.text = text
+  }
+
+  convenience init(_ session: SQLSession, _ sink: any ResultSink, _ prepared: PreparedStatement, _ parameters: [Datum])
+  {
+    self.init(session, sink, prepared.text)
+    given = (prepared, parameters)
   }
 
   var transaction: Transaction { session.transaction! }
@@ -105,6 +113,7 @@ final class DefinitionRunner {
   /// A binder for what the catalog is to keep.
   func definingBinder() throws(SQLError) -> Binder {
     let binder = try session.makeBinder()
+    binder.resolver.allowsParameters = false
     binder.meanings = Meanings()
     binder.noteNamings()
     binder.noteTimes()
