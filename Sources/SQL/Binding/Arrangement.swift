@@ -12,6 +12,7 @@ struct Arrangement {
     /// The default of a parameter that is left out before one that is not.
     case left(Syntax.Expression)
   }
+  let call: Syntax.FunctionCall
   let routine: RoutineDescriptor
   /// In the order of the parameters, up to the last that is given; a variadic one may have several.
   private(set) var inputs: [Source] = []
@@ -20,7 +21,7 @@ struct Arrangement {
 
   /// - Parameter withOutputs: whether OUT parameters have arguments, too.
   init?(_ call: Syntax.FunctionCall, _ routine: RoutineDescriptor, withOutputs: Bool = false) {
-    self.routine = routine
+    (self.call, self.routine) = (call, routine)
     let all = routine.parameters
     let listed = all.indices.filter { withOutputs || all[$0].isInput }
     let tail = listed.last.flatMap { all[$0].mode == .variadic ? $0 : nil }
@@ -45,6 +46,13 @@ struct Arrangement {
     }
     while case .left? = inputs.last { inputs.removeLast() }
     outputs = all.indices.filter { all[$0].isOutput }.map { given[$0].first }
+  }
+
+  /// The types of the parameters, by the places of their arguments.
+  fileprivate var wantedTypes: [Int: TypeID] {
+    var types: [Int: TypeID] = [:]
+    for case (.given(let index), let parameter) in zip(inputs, routine.inputs) { types[index] = parameter.type.id }
+    return types
   }
 
   /// How many arguments have the very types of their parameters; -1 where one cannot get it.
@@ -76,6 +84,11 @@ extension Binder {
     guard let best = fitting.max(by: { $0.closeness(given, resolver) < $1.closeness(given, resolver) }) else {
       return nil
     }
+    let rivals = fitting.filter { $0.inputs != best.inputs && $0.routine.schema == best.routine.schema }
+    if rivals.contains(where: { $0.wantedTypes == best.wantedTypes }) {
+      throw best.call.ambiguity(
+        best.routine.kind == .procedure ? "procedure" : "function", given, at: place(best.call.name.position))
+    }
     let arguments = try best.inputs.map { (source) throws(SQLError) in
       switch source {
       case .given(let index): given[index]
@@ -84,5 +97,19 @@ extension Binder {
       }
     }
     return (arguments, Set(fitting.filter { $0.inputs == best.inputs }.map(\.routine.id.rawValue)))
+  }
+}
+
+extension Syntax.FunctionCall {
+  /// `f(integer, b => text)`.
+  func signature(_ given: [TypedExpression]) -> String {
+    let types = zip(arguments, given).map { ($0.name.map { $0 + " => " } ?? "") + SQLType($1.type.id).description }
+    return "\(name.parts.joined(separator: "."))(\(types.joined(separator: ", ")))"
+  }
+
+  func ambiguity(_ kind: String, _ given: [TypedExpression], at position: Int?) -> SQLError {
+    SQLError(
+      .ambiguousFunction, "\(kind) \(signature(given)) is not unique",
+      hint: "Could not choose a best candidate \(kind). You might need to add explicit type casts.", position: position)
   }
 }

@@ -45,19 +45,14 @@ extension Binder {
     let name = call.name.parts.joined(separator: ".")
     let key = (call.variadic ? "VARIADIC " : "") + "CALL \(name)"
     let position = place(call.name.position)
-    func refusal(_ state: SQLState, _ text: (String) -> String, _ hint: String) -> SQLError {
-      let types = zip(call.arguments, given).map {
-        ($0.name.map { $0 + " => " } ?? "") + SQLType($1.type.id).description
-      }
-      return SQLError(state, text("\(name)(\(types.joined(separator: ", ")))"), hint: hint, position: position)
-    }
     let candidates = routines(under: key)
     if candidates.isEmpty, resolver.registry.hasFunction(name) {
-      throw refusal(.wrongObjectType, { "\($0) is not a procedure" }, "To call a function, use SELECT.")
+      throw SQLError(
+        .wrongObjectType, "\(call.signature(given)) is not a procedure", hint: "To call a function, use SELECT.",
+        position: position)
     }
     var fitting = candidates.compactMap { Arrangement(call, $0, withOutputs: true) }
     if fitting.isEmpty { fitting = candidates.compactMap { Arrangement(call, $0) } }
-    let casts = "You might need to add explicit type casts."
     if let (arguments, among) = try arranged(given, by: fitting) {
       do throws(SQLError) {
         let resolved = try resolver.call(key, arguments, among: among, at: position)
@@ -68,15 +63,13 @@ extension Binder {
           return BoundCall(routine: routine, entry: entry, arrangement: arrangement, arguments: resolved.arguments)
         }
       } catch {
-        if error.state == .ambiguousFunction {
-          throw refusal(
-            error.state, { "procedure \($0) is not unique" }, "Could not choose a best candidate procedure. \(casts)")
-        }
+        if error.state == .ambiguousFunction { throw call.ambiguity("procedure", given, at: position) }
         guard error.state == .undefinedFunction else { throw error }
       }
     }
-    throw refusal(
-      .undefinedFunction, { "procedure \($0) does not exist" },
-      "No procedure matches the given name and argument types. \(casts)")
+    throw SQLError(
+      .undefinedFunction, "procedure \(call.signature(given)) does not exist",
+      hint: "No procedure matches the given name and argument types. You might need to add explicit type casts.",
+      position: position)
   }
 }
