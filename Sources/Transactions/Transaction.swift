@@ -411,13 +411,24 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   /// Whether there is a value for `key`: an own one, else one that is committed by now, at every isolation level. For
   /// constraints over keys that are not locked themselves, so that `getLatest` could miss them; counts as no read.
   package func existsNow(_ key: [UInt8]) throws(TransactionError) -> Bool {
+    unsafe try withBytes(key) { (key) throws(TransactionError) in unsafe try getNow(key) != nil }
+  }
+
+  /// Whether `get` would find `key`; counts as no read.
+  func peek(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
+    let remembered = unsafe remembersReads
+    unsafe remembersReads = false
+    defer { unsafe remembersReads = remembered }
+    return unsafe try get(key) != nil
+  }
+
+  /// The value that `existsNow` tells of.
+  func getNow(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
     try checkActive()
-    return unsafe try withBytes(key) { (key) throws(TransactionError) in
-      switch unsafe try own(key) {
-      case .nothing: unsafe try getCommitted(key) != nil
-      case .deleted: false
-      case .value: true
-      }
+    switch unsafe try own(key) {
+    case .nothing: return unsafe try getCommitted(key)
+    case .deleted: return nil
+    case .value(let value): return unsafe value
     }
   }
 

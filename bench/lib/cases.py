@@ -10,6 +10,7 @@ import time
 
 import machine
 import mapper
+import sharing
 
 LEVELS = {"rc": "read committed", "rr": "repeatable read", "ser": "serializable"}
 SEED = 20260117
@@ -377,8 +378,7 @@ def isolation(options):
 
 
 def anomalies(world, system, workload, level):
-    server = world.server(system)
-    url = f"postgres://{server.environment['PGUSER']}@127.0.0.1:{server.port}/{server.environment['PGDATABASE']}"
+    url = world.server(system).url()
     found = json.loads(machine.output(
         [world.synod, "bench", "ssi", "--url", url, "--workloads", workload, "--isolation", level, "--clients", "8", "--seconds",
          str(world.options.seconds), "--scale", str(world.options.scale), "--json"]))
@@ -410,6 +410,10 @@ def served(options):
     cases.append(Case(
         "mapper", "Statements of an object mapper, served", "all, by 8 clients", len(mapper.SCRIPTS), SQL,
         lambda world, system: mapped(world, system, mapper.SCRIPTS, 8), "pgbench -M simple: lib/mapper.py"))
+    for position, name in enumerate(sharing.SCRIPTS):
+        cases.append(Case(
+            "sharing", "Transactions that share rows, served", name, position, SQL,
+            lambda world, system, name=name: shared(world, system, name), "8 clients of pgbench: lib/sharing.py"))
     for clients in options.clients:
         cases.append(Case(
             "put", "Durable put of one row or key, served", counted(clients, "client"), clients, SQL + ["redis", "etcd"],
@@ -511,6 +515,13 @@ def percentiles(prefix):
     last = len(latencies) - 1
     return {name: latencies[int(last * part)] for name, part in
             (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 1))}
+
+
+def shared(world, system, name: str) -> dict:
+    path = os.path.join(world.work, "sharing.sql")
+    with open(path, "w") as file:
+        file.write(sharing.SCRIPTS[name])
+    return pgbench(world, system, ["-f", path], 8, what="sharing", make=lambda server: psql(server, sharing.SCHEMA))
 
 
 def mapped(world, system, names, clients=1):

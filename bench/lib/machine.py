@@ -133,6 +133,9 @@ class Server:
         self.environment = environment or {}
         self.stop_signal = signal.SIGTERM
 
+    def url(self) -> str:
+        return f"postgres://{self.environment['PGUSER']}@127.0.0.1:{self.port}/{self.environment['PGDATABASE']}"
+
     def processor_seconds(self):
         return processor_seconds(self.process.pid)
 

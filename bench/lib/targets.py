@@ -3,6 +3,7 @@
 A target is a ratio within one run, of SynodDB's figure to a peer's or to the floor.
 """
 import mapper
+import sharing
 from cases import counted
 
 PEERS = {"postgresql": "PostgreSQL", "sqlite": "SQLite", "rocksdb": "RocksDB", "lmdb": "LMDB", "redis": "Redis", "etcd": "etcd"}
@@ -122,6 +123,8 @@ TARGETS = [
     *each("select by key", SELECT, "postgresql", {1: 1.2, 8: 1.5, 32: 2, 128: 2}),
     *each("select by key, as text", "SELECT by primary key as text with constants, served", "postgresql", {1: 1, 8: 1, 32: 1}),
     *each("TPC-B, as text", "TPC-B as text with constants, served", "postgresql", {1: 1, 8: 1, 32: 1}),
+    *(target for label in sharing.SCRIPTS
+      for target in beside(f"shared rows: {label}", "Transactions that share rows, served", label, {"postgresql": 1})),
     *(target for label in [*mapper.SCRIPTS, "all, by 8 clients"]
       for target in beside(f"object mapper: {label}", "Statements of an object mapper, served", label, {"postgresql": 1})),
     ("select by key, 8 clients: processor time ÷ PostgreSQL's", AT_MOST, 0.7, to_peer(SELECT, "8 clients", "cpu_us", "postgresql")),

@@ -8,9 +8,14 @@ extension Binder {
   func lock(_ input: LogicalPlan, _ clauses: [Syntax.Locking], _ scope: Scope) throws(SQLError) -> LogicalPlan {
     guard !clauses.isEmpty else { return input }
     let reaches = try clauses.map { (clause) throws(SQLError) in try reach(of: clause, scope) }
-    /// The clause that is about any of `slots`.
+    /// What the clauses about any of `slots` say together: the strongest lock, and the least patience.
     func clause(_ slots: some Collection<FrameSlot>) -> Syntax.Locking? {
-      zip(clauses, reaches).reversed().first { $1.contains { range in slots.contains(where: range.contains) } }?.0
+      let fitting = zip(clauses, reaches).filter { $1.contains { range in slots.contains(where: range.contains) } }.map(
+        \.0)
+      guard var all = fitting.last else { return nil }
+      all.strength = [.update, .noKeyUpdate, .share].first(where: fitting.map(\.strength).contains) ?? .keyShare
+      all.wait = [.noWait, .skipLocked].first(where: fitting.map(\.wait).contains) ?? .block
+      return all
     }
     func refuse(_ plan: LogicalPlan, _ what: String) throws(SQLError) {
       var slots: [FrameSlot] = []

@@ -274,9 +274,8 @@ extension FunctionRegistry {
     define("pg_blocking_pids", [.int4], TypeID.int4.info.array ?? .text) { a, c throws(SQLError) in
       let locks = try CatalogCall.context(c).locks()
       let process = UInt64(bitPattern: a[0].int)
-      let wanted = locks.filter { !$0.isGranted && $0.transaction.session == process }.map(\.keys)
-      let holders = locks.filter { $0.isGranted && $0.transaction.session != process && wanted.contains($0.keys) }
-      let values = Set(holders.map(\.transaction.session)).sorted().map { Value(Int64(bitPattern: $0)) }
+      let blockers = locks.filter { $0.transaction.session == process }.flatMap(\.blockers)
+      let values = Set(blockers).subtracting([process]).sorted().map { Value(Int64(bitPattern: $0)) }
       let dimensions = values.isEmpty ? [] : [(length: values.count, lowerBound: 1)]
       return try ArrayBuilder.make(values, element: .int4, dimensions: dimensions, c.arena)
     }

@@ -19,6 +19,8 @@ struct CheckQueue {
   /// Those behind the parts.
   private(set) var recent: [PendingCheck] = []
   private var recentSizeBytes = 0
+  /// Of the statement whose checks they are, if it has triggers that care.
+  var events: StatementEvents?
 
   var isEmpty: Bool { recent.isEmpty && parts.isEmpty }
   var count: Int { parts.reduce(recent.count) { $0 + $1.count } }
@@ -28,6 +30,12 @@ struct CheckQueue {
   mutating func append(_ check: PendingCheck) {
     recent.append(check)
     recentSizeBytes += check.sizeBytes
+  }
+
+  mutating func sharedEvents() -> StatementEvents {
+    let shared = events ?? StatementEvents()
+    events = shared
+    return shared
   }
 
   mutating func takeRecent() -> [PendingCheck] {

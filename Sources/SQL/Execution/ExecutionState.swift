@@ -94,6 +94,8 @@ protocol StatementServices: AnyObject {
   func members(of table: TableDescriptor) throws(SQLError) -> TableMembers?
   /// How the rows of those tables are read, by where they are stored.
   func shapes(of table: TableDescriptor) throws(SQLError) -> [UInt32: RowShape]
+  /// While a foreign key's action runs, the events of the statement that has brought it about.
+  func eventsOfActions() -> StatementEvents?
   /// Runs the checks that waited for the end of the statement, and keeps the deferred ones for the commit.
   func check(_ pending: CheckQueue, _ transaction: Transaction) throws(SQLError)
   /// In the middle of a statement: drops those that need not wait, if it `mayDrop` any, and moves many to a file.
@@ -247,6 +249,7 @@ final class ExecutionState: EvaluationHost {
     for common in commons { common.forget() }
     if !systemRows.isEmpty { systemRows = [:] }
     if !checks.queue.isEmpty { _ = checks.take() }
+    checks.queue.events = nil
   }
 
   func reading(of scan: SystemScan, for source: RowSource) -> SystemReading {

@@ -20,7 +20,7 @@ struct MergeClauses {
   enum Action {
     case nothing
     case delete
-    case update([Int], [CompiledExpression], LockStrength)
+    case update([Int], [CompiledExpression])
     case insert([CompiledExpression])
   }
   let all: [Clause]
@@ -29,7 +29,7 @@ struct MergeClauses {
   /// What the statement may do, for its triggers.
   let events: [TriggerKind]
 
-  init(_ merge: BoundMerge, hasTriggers: Bool, changesKey: ([Int]) -> Bool) throws(SQLError) {
+  init(_ merge: BoundMerge) throws(SQLError) {
     var all: [Clause] = []
     var places: Set<Int> = []
     var events: Set<UInt8> = []
@@ -42,8 +42,7 @@ struct MergeClauses {
         events.insert(TriggerKind.delete.rawValue)
       case .update(let update):
         let own = update.assignments.map(\.place)
-        let isStrong = hasTriggers || changesKey(own)
-        action = .update(own, try compile(update.assignments.map(\.value)), isStrong ? .update : .noKeyUpdate)
+        action = .update(own, try compile(update.assignments.map(\.value)))
         places.formUnion(own)
         events.insert(TriggerKind.update.rawValue)
       case .insert(let values):
@@ -94,7 +93,7 @@ extension ModificationRunner {
       switch action {
       case nil, .nothing?, .insert?: return false
       case .delete?: strength = .update
-      case .update(_, _, let own)?: strength = own
+      case .update?: strength = .noKeyUpdate
       }
       if !isLocked {
         guard !visited.contains(matched) else {
@@ -108,16 +107,14 @@ extension ModificationRunner {
         }
         if outcome != .unchanged {
           isLocked = true
-          // Whatever the clauses choose then.
-          _ = try sqlErrors { () throws(TransactionError) in unsafe try transaction.lock(key.bytes.buffer, .update) }
-          guard try readAgain(.update) else { return nil }
+          guard try readAgain(strength) else { return nil }
           continue
         }
         try loadWhole()
       }
       if isPart, unsafe !claim(key.bytes) { return false }
       visited.insert(matched)
-      if case .update(let places, let values, _)? = action {
+      if case .update(let places, let values)? = action {
         try obeyPolicies(.mergeUpdate)
         return try mergeUpdate(places, values)
       }

@@ -37,10 +37,11 @@ final class ModificationRunner {
   private let updateValues: [CompiledExpression]
   let recheck: CompiledExpression?
   private let conflictCondition: CompiledExpression?
-  /// `BoundInsert.Conflict.assumed`, and the arbiters that are left of it.
+  /// `BoundInsert.Conflict.assumed`.
   private let assumed: [(index: ObjectID, condition: CompiledExpression)]
-  private var arbiters: Set<ObjectID>?
-  private let lockStrength: LockStrength
+  private let conflicts: ConflictFinder?
+  /// The columns of keys that UPDATE assigns: their values decide how strongly a row is locked.
+  private let assignedKeys: [Int]
   @exclusivity(unchecked) var key = ByteBuffer(capacity: 64)
   let base: FrameSlot
   /// Whether other parts of the statement change rows as well.
@@ -111,9 +112,7 @@ final class ModificationRunner {
       kind = .merge
       values = []
       conflictCondition = nil
-      clauses = try MergeClauses(merge, hasTriggers: hasTriggers) { [members] places in
-        members?.changesKey(places) ?? bound.table.changesKey(Set(places))
-      }
+      clauses = try MergeClauses(merge)
       // What its clauses read is what was before it.
       if !state.plan.subqueries.isEmpty { state.isViewed = true }
     }
@@ -124,17 +123,10 @@ final class ModificationRunner {
       assumed.append((index, try CompiledExpression(condition, asCondition: true)))
     }
     self.assumed = assumed
-    arbiters = conflict?.arbiters
+    conflicts = conflict.map(ConflictFinder.init)
     updatePlaces = clauses?.updatePlaces ?? update?.assignments.map(\.place) ?? []
     updateValues = try compile(update?.assignments.map(\.value) ?? [])
-    // A trigger may set any column.
-    if case .update = bound.kind, !hasTriggers,
-      !(members?.changesKey(updatePlaces) ?? bound.table.changesKey(Set(updatePlaces)))
-    {
-      lockStrength = .noKeyUpdate
-    } else {
-      lockStrength = .update
-    }
+    assignedKeys = kind == .update ? bound.table.keyPlaces.filter(updatePlaces.contains) : []
   }
 
   /// Runs to the end and returns how many rows were inserted, updated or deleted. `row` gets the RETURNING list of each.
@@ -147,11 +139,12 @@ final class ModificationRunner {
 
   /// - Throws: 42P10 where the parameters of ON CONFLICT's WHERE are no index's constants.
   private func chooseArbiters() throws(SQLError) {
-    arbiters = conflict?.arbiters
+    var arbiters = conflict?.arbiters
     for (index, condition) in assumed {
       if unsafe try !condition.holds(state.frame, &evaluator.context) { arbiters?.remove(index) }
     }
     if arbiters?.isEmpty == true { throw BoundInsert.Conflict.noArbiter }
+    conflicts?.arbiters = arbiters
   }
 
   private func runAll(
@@ -242,7 +235,9 @@ final class ModificationRunner {
     let runner = TriggerRunner(active, state.services, updated: updatePlaces)
     triggers = runner
     if members == nil { named.triggers = runner }
-    for event in events { try writing { () throws(SQLError) in try runner.begin(event) } }
+    guard active.concernsStatements else { return }
+    let shared = state.services.eventsOfActions() ?? pending.queue.sharedEvents()
+    for event in events { try writing { () throws(SQLError) in try runner.begin(event, among: shared) } }
   }
 
   /// Fires BEFORE ROW; false if the row is to be passed over.
@@ -451,8 +446,7 @@ final class ModificationRunner {
     unsafe try writer.check(row, isRouted: members != nil, &evaluator.context)
     target.show(row, in: new)
     let existing = try writing { () throws(SQLError) in
-      unsafe try writer.conflicting(
-        row, arbiters, lockRow: conflict.update != nil, state.transaction, &evaluator.context)
+      unsafe try conflicts?.obstacle(row, writer, state, &evaluator.context)
     }
     guard let existing else {
       try writing { () throws(SQLError) in
@@ -479,10 +473,9 @@ final class ModificationRunner {
     }
     let transaction = unsafe state.transaction!
     let latest = unsafe try sqlErrors { () throws(TransactionError) in
-      _ = unsafe try transaction.lock(key.bytes.buffer, .update, .wait)
-      return unsafe try transaction.getLatest(key.bytes.buffer)
+      unsafe try transaction.getLatest(key.bytes.buffer)
     }
-    guard let latest = unsafe latest else { return try insert() }
+    guard let latest = unsafe latest else { throw IndexEntry.damaged() }
     if state.isViewed { lockedRow = unsafe Array(latest) }
     try loadOld(unsafe Bytes(latest))
     show(old, at: base)
@@ -510,10 +503,20 @@ final class ModificationRunner {
 
   /// `new` becomes `old` with the assignments.
   func assign(_ places: [Int], _ values: [CompiledExpression]) throws(SQLError) {
-    // All values are computed over the old row before any is set.
+    try compute(places, values)
+    takeAssigned(places)
+  }
+
+  /// All values are computed over the old row before any is set.
+  @inline(__always)
+  private func compute(_ places: [Int], _ values: [CompiledExpression]) throws(SQLError) {
     for (index, place) in places.enumerated() {
       assigned[place] = unsafe try values[index].value(state.frame, &evaluator.context)
     }
+  }
+
+  @inline(__always)
+  private func takeAssigned(_ places: [Int]) {
     for place in 0..<old.count { new[place] = old[place] }
     for place in places { new[place] = assigned[place] }
   }
@@ -522,7 +525,7 @@ final class ModificationRunner {
   // MARK: Update and delete
 
   /// Locks the row in the frame and leaves its newest version in `old`; false if it is gone or does not match any more.
-  private func lockRow() throws(SQLError) -> Bool {
+  private func lockRow(_ lockStrength: LockStrength) throws(SQLError) -> Bool {
     if planned.bound.isTriggered {
       for place in planned.rowPlaces { old[place] = state.frame[base + place] }
       return true
@@ -542,6 +545,7 @@ final class ModificationRunner {
       // The statement itself may have changed the row already: an update changes it once.
       return unsafe !isJoined || visited.insert(key.bytes)
     }
+    isReread = true
     guard try readAgain(lockStrength), unsafe !isPart || claim(key.bytes) else { return false }
     return unsafe !isJoined || visited.insert(key.bytes)
   }
@@ -593,11 +597,26 @@ final class ModificationRunner {
   }
 
   private func update() throws(SQLError) -> Bool {
-    guard try lockRow() else { return false }
+    if !assignedKeys.isEmpty { return try updateKeys() }
+    guard try lockRow(.noKeyUpdate) else { return false }
     try assign(updatePlaces, updateValues)
     if planned.bound.isTriggered { return try changeInstead(.update, old: old, new: new) }
     return try updateLocked()
   }
+
+  /// Object mappers assign every column, mostly what it has. The values come first: to wait for the stronger lock while holding the
+  /// weaker one would be a deadlock with whoever refers to the row and goes on to update it.
+  private func updateKeys() throws(SQLError) -> Bool {
+    try compute(updatePlaces, updateValues)
+    let isKept = assignedKeys.allSatisfy { assigned[$0].isIdentical(to: state.frame[base + $0]) }
+    isReread = false
+    guard try lockRow(isKept ? .noKeyUpdate : .update) else { return false }
+    if isReread { try compute(updatePlaces, updateValues) }
+    takeAssigned(updatePlaces)
+    return try updateLocked()
+  }
+  /// Whether `lockRow` has put a newer row into the frame.
+  private var isReread = false
 
   /// Makes `new` of `old`, whose row is locked.
   func updateLocked() throws(SQLError) -> Bool {
@@ -626,7 +645,7 @@ final class ModificationRunner {
   }
 
   private func delete() throws(SQLError) -> Bool {
-    guard try lockRow() else { return false }
+    guard try lockRow(.update) else { return false }
     if planned.bound.isTriggered { return try changeInstead(.delete, old: old, new: nil) }
     return try deleteLocked()
   }

@@ -18,6 +18,8 @@ final class CheckRule {
   let deferrable: ObjectID?
   let isInitiallyDeferred: Bool
   private var prepared: PreparedForeignKey?
+  /// Of a trigger for statements: how often it is queued (StatementEvents.swift).
+  var copyCount = 0
 
   /// - Parameter action: of a foreign key, what becomes of the rows that refer. Only a refusal without one can wait for the commit.
   init(_ kind: Kind, action: ForeignKey.Action = .noAction) {
@@ -44,6 +46,12 @@ final class CheckRule {
     case .trigger, .unique: break
     }
     return prepared
+  }
+
+  /// One of its checks has its turn: false if a later copy stands for it.
+  func takeCopy() -> Bool {
+    copyCount = max(copyCount - 1, 0)
+    return copyCount == 0
   }
 
   var isReference: Bool {

@@ -8,32 +8,27 @@ internal import Values
 // A row is a `ValueBuffer` by place. Expressions of the catalog (checks, generated columns, index expressions and
 // predicates) are compiled over it.
 //
-// 1. A key that must be unique is locked for update before its newest state is looked at: whoever else wants to make the
-//    same key waits until this transaction ends, whether or not the key exists.
+// 1. A key that must be unique is locked for update before it is taken: whoever else wants to make the same key waits until this
+//    transaction ends. Who finds it taken waits only for its removal (Transaction+Occupancy.swift).
 // 2. Index entries are derived from the row alone, so the entry of an old row can be named without reading the index. Hence
-//    whoever updates or deletes a row has locked it, and passes it as it is under that lock.
+//    whoever updates or deletes a row has locked it, and passes it as it is under that lock. A lock that lets others refer to
+//    the row is made stronger here, where it goes or one of its keys gets another value.
 // 3. A table or an index that the transaction itself has made (CREATE, TRUNCATE, a rewrite) is not known to anybody else:
 //    a key there is unique if the transaction has not put it already, and needs no lock.
 // 4. What must hold only at the end of the statement (foreign keys) is queued in `pending`.
-
-/// What became of an insert under ON CONFLICT.
-enum InsertOutcome {
-  case inserted
-  /// A row is there already, under this key; the key is valid until the next call.
-  case conflict(Bytes)
-}
 
 /// Writes the rows of one table.
 final class TableWriter {
   let table: TableDescriptor
   /// For errors.
-  private let schemaName: String?
+  let schemaName: String?
   let layout: RowLayout
-  private let primary: IndexWriter?
-  private let indexes: [IndexWriter]
+  let primary: IndexWriter?
+  let indexes: [IndexWriter]
   private let items = ItemEntries()
   private let conditions: [(name: String, expression: CompiledExpression)]
   private let notNullPlaces: [Int]
+  private let keyPlaces: [Int]
   /// `sources`: the places that it is made of; nil where it calls a user's function, which may have been replaced since.
   private typealias Generated = (place: Int, expression: CompiledExpression, sources: [Int]?)
   private let generated: [Generated]
@@ -52,7 +47,6 @@ final class TableWriter {
   @exclusivity(unchecked) private var oldKey = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var oldValue = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var rowBytes = ByteBuffer(capacity: 256)
-  private var conflictKey = ByteBuffer(capacity: 64)
   /// Whether very many rows are to come: row ids are then taken in bulk. What is left of them at the end is not used.
   var isBulk = false {
     didSet { unsafe rowIDs = 0..<0 }
@@ -85,6 +79,7 @@ final class TableWriter {
       conditions.append((check.name, try CompiledExpression(bound.withoutPositions)))
     }
     self.conditions = conditions
+    keyPlaces = table.keyPlaces
     notNullPlaces = table.live.filter(\.notNull).map(\.place)
     var generated: [Generated] = []
     for column in table.live {
@@ -219,12 +214,9 @@ final class TableWriter {
   /// The key of the row that was inserted last; valid until the next call.
   var lastKey: Bytes { unsafe key.bytes }
 
-  /// Whether the key exists, after locking it against others who would make it.
+  /// Whether the key is free; then it is locked against others who would make it.
   private func claims(_ transaction: Transaction, _ key: Bytes) throws(SQLError) -> Bool {
-    try sqlErrors { () throws(TransactionError) in
-      _ = unsafe try transaction.lock(key.buffer, .update, .wait)
-      return unsafe try transaction.getLatest(key.buffer) == nil
-    }
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.reserve(key.buffer) }
   }
 
   /// Looks up what is the transaction's own, if it may have changed.
@@ -324,10 +316,11 @@ final class TableWriter {
   ) -> SQLError {
     let row = ValueBuffer(table.columns.count)
     var detail: String?
+    var rowKey = ByteBuffer(capacity: 64)
     do throws(SQLError) {
-      try IndexEntry.rowKey(value, key: key, table: table.storage, into: &conflictKey)
+      try IndexEntry.rowKey(value, key: key, table: table.storage, into: &rowKey)
       let found = unsafe try sqlErrors { () throws(TransactionError) in
-        unsafe try transaction.get(conflictKey.bytes.buffer)
+        unsafe try transaction.get(rowKey.bytes.buffer)
       }
       if let found = unsafe found, let index = indexes.first(where: { $0.descriptor.id == descriptor.id }) {
         let view = try RowView(unsafe Bytes(found), layout: layout)
@@ -343,7 +336,7 @@ final class TableWriter {
 
   // MARK: Exclusion constraints
 
-  private var keeper: ExclusionKeeper { ExclusionKeeper(table: table, layout: layout, schemaName: schemaName) }
+  var keeper: ExclusionKeeper { ExclusionKeeper(table: table, layout: layout, schemaName: schemaName) }
 
   private func exclude(
     _ index: IndexWriter, _ row: ValueBuffer, _ transaction: Transaction, _ context: inout EvaluationContext
@@ -363,60 +356,6 @@ final class TableWriter {
     throw try keeper.violation(index, row, obstacle, isBuilding: true, transaction, &context)
   }
 
-  /// The row that stands in the way of `row`, which is checked, in one of the arbiters (nil: any unique index), locked; nil
-  /// if none does.
-  func conflicting(
-    _ row: ValueBuffer, _ arbiters: Set<ObjectID>?, lockRow: Bool, _ transaction: Transaction,
-    _ context: inout EvaluationContext
-  ) throws(SQLError) -> Bytes? {
-    if let primary, primary.isAmong(arbiters) {
-      // A null in the key is not a conflict: it is an error of the insert.
-      if !primary.descriptor.keys.contains(where: { row[$0.column! - 1].isNull }) {
-        _ = try primary.key(row, &context, into: &conflictKey)
-        if !lockRow, try exists(transaction, conflictKey.bytes) { return conflictKey.bytes }
-        if !(try claims(transaction, conflictKey.bytes)) { return conflictKey.bytes }
-      }
-    }
-    for index in indexes where index.descriptor.isUnique && index.isAmong(arbiters) {
-      guard !index.descriptor.deferrable else {
-        throw SQLError(
-          .objectNotInState,
-          "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters",
-          schema: schemaName, table: table.name, constraint: index.descriptor.name)
-      }
-      guard try index.covers(row, &context), unsafe try index.key(row, &context, into: &entryKey) else { continue }
-      if unsafe !(try claims(transaction, entryKey.bytes)) {
-        guard
-          let entry = unsafe try sqlErrors({ () throws(TransactionError) in
-            unsafe try transaction.getLatest(entryKey.bytes.buffer)
-          })
-        else { continue }
-        unsafe try IndexEntry.rowKey(
-          unsafe Bytes(entry), key: entryKey.bytes, table: table.storage, into: &conflictKey)
-        return conflictKey.bytes
-      }
-    }
-    for index in indexes where index.excludes && index.isAmong(arbiters) {
-      guard let found = try keeper.obstacle(index, row, transaction, &context) else { continue }
-      conflictKey.removeAll()
-      conflictKey.append(found)
-      return conflictKey.bytes
-    }
-    return nil
-  }
-
-  /// Whether the key exists now, without locking it. From repeatable read on one that exists must exist in the snapshot.
-  private func exists(_ transaction: Transaction, _ key: Bytes) throws(SQLError) -> Bool {
-    try sqlErrors { () throws(TransactionError) in
-      guard transaction.isolation == .repeatableRead else { return unsafe try transaction.getLatest(key.buffer) != nil }
-      if unsafe try transaction.get(key.buffer) != nil { return true }
-      if unsafe try transaction.getLatest(key.buffer) != nil {
-        try transaction.needNewerSnapshot(for: key.array)
-      }
-      return false
-    }
-  }
-
   // MARK: Update and delete
 
   /// Replaces the row under `rowKey`, which is locked.
@@ -426,6 +365,9 @@ final class TableWriter {
   ) throws(SQLError) {
     unsafe assert(transaction.isGuarded(rowKey.buffer), "an update of a row that is not locked")
     try check(new, replacing: old, isRouted: isRouted, &context)
+    if !areIdentical(old, new, keyPlaces) {
+      try sqlErrors { () throws(TransactionError) in unsafe try transaction.lockExclusively(rowKey.buffer) }
+    }
     var moved = false
     if let primary {
       _ = unsafe try primary.key(new, &context, into: &key)
@@ -439,7 +381,7 @@ final class TableWriter {
     try unsafe layout.encode(new.pointer, into: &rowBytes)
     try sqlErrors { () throws(TransactionError) in
       if moved {
-        unsafe try transaction.delete(rowKey.buffer)
+        unsafe try transaction.remove(rowKey.buffer)
         unsafe transaction.noteMove(from: rowKey.buffer, to: key.bytes.buffer)
       }
       unsafe try transaction.put(key.bytes.buffer, rowBytes.bytes.buffer)
@@ -521,7 +463,7 @@ final class TableWriter {
   private func removeEntry(isUnique: Bool, _ transaction: Transaction) throws(SQLError) {
     try sqlErrors { () throws(TransactionError) in
       isUnique
-        ? unsafe try transaction.delete(oldKey.bytes.buffer)
+        ? unsafe try transaction.remove(oldKey.bytes.buffer)
         : unsafe try transaction.deleteUnshared(oldKey.bytes.buffer)
     }
   }
@@ -534,7 +476,7 @@ final class TableWriter {
     _ context: inout EvaluationContext
   ) throws(SQLError) {
     unsafe assert(transaction.isGuarded(rowKey.buffer), "a deletion of a row that is not locked")
-    try sqlErrors { () throws(TransactionError) in unsafe try transaction.delete(rowKey.buffer) }
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.remove(rowKey.buffer) }
     for index in indexes {
       if index.hasItems {
         try items.delete(index, old, rowKey: rowKey, transaction, &context)
@@ -594,10 +536,9 @@ final class TableWriter {
 }
 
 extension TableDescriptor {
-  /// Whether an update of `places` changes a key that other tables refer to, or the row's own: it needs the stronger lock.
-  func changesKey(_ places: Set<Int>) -> Bool {
-    indexes.contains { index in
-      index.isUnique && index.keys.contains { key in key.column.map { places.contains($0 - 1) } ?? true }
-    }
+  /// The columns that a foreign key could refer to. Who changes one waits for those who refer to the row.
+  var keyPlaces: [Int] {
+    let keys = indexes.filter { $0.isUnique && $0.predicate == nil && $0.keys.allSatisfy { $0.column != nil } }
+    return Set(keys.flatMap(\.keys).compactMap(\.column)).sorted().map { $0 - 1 }
   }
 }

@@ -13,8 +13,6 @@ final class TableFamily: Sendable {
   let hasTriggers: Bool
   /// The table's columns, by place, by which any of them is partitioned; nil where an expression is.
   private let partitioningPlaces: Set<Int>?
-  /// Those that are part of a unique key of any member.
-  private let keyPlaces: Set<Int>?
 
   fileprivate init(_ table: TableDescriptor, _ catalog: CatalogSnapshot) {
     let all = [table] + catalog.descendants(of: table)
@@ -23,26 +21,15 @@ final class TableFamily: Sendable {
     byStorage = Dictionary(members.map { ($0.storage.rawValue, $0) }, uniquingKeysWith: { first, _ in first })
     byID = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0) })
     hasTriggers = all.contains { catalog.triggers[$0.id] != nil }
-    func places(_ tables: [TableDescriptor], _ keys: (TableDescriptor) -> [IndexKey]) -> Set<Int>? {
-      var places: Set<Int> = []
-      for other in tables {
-        for key in keys(other) {
-          guard let column = key.column else { return nil }
-          // A child may have columns of its own.
-          if let number = table.column(column, of: other) { places.insert(number - 1) }
-        }
-      }
-      return places
+    let parts = partitioned.flatMap { other in
+      (other.partitionKey?.parts ?? []).map { (column: $0.column, table: other) }
     }
-    partitioningPlaces = places(partitioned) { $0.partitionKey?.parts ?? [] }
-    keyPlaces = places(members) { $0.indexes.filter(\.isUnique).flatMap(\.keys) }
+    let numbers = parts.compactMap { part in part.column.flatMap { table.column($0, of: part.table) } }
+    partitioningPlaces = parts.contains { $0.column == nil } ? nil : Set(numbers.map { $0 - 1 })
   }
 
   /// Whether an update of `places` may move rows from one partition to another.
   func movesRows(_ places: some Sequence<Int>) -> Bool { partitioningPlaces?.isDisjoint(with: places) != true }
-
-  /// Whether it may do that, or change keys.
-  func changesKey(_ places: [Int]) -> Bool { movesRows(places) || keyPlaces?.isDisjoint(with: places) != true }
 }
 
 extension CatalogSnapshot {

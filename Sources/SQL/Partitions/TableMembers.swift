@@ -118,9 +118,6 @@ final class TableMembers {
     for member in family.partitioned { choosers[member.id] = try PartitionChooser(member, shape: table, binder) }
   }
 
-  /// Whether an update of `places` changes keys, or moves rows from one partition to another.
-  func changesKey(_ places: [Int]) -> Bool { family.changesKey(places) }
-
   private func member(_ table: TableDescriptor) throws(SQLError) -> WrittenTable {
     if let known = made[table.id] { return known }
     let member = WrittenTable(

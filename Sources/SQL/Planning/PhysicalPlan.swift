@@ -252,6 +252,8 @@ package struct PlannedStatement: Sendable {
   package var callsVolatileRoutines = false
   /// Whether parameters stand where their values could change the plan.
   package var comparesParameters = false
+  /// The tables of FOR UPDATE and its kin.
+  package var tablesOfLocks: [ObjectID] = []
 }
 
 extension PhysicalOperator {

@@ -38,6 +38,7 @@ final class Planner {
   /// What the parameters are, where the plan is for one execution.
   let values: ParameterValues?
   var comparesParameters = false
+  var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
   /// The common tables that are planned, and how many are being so, one for the other.
@@ -151,7 +152,7 @@ final class Planner {
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
       callsVolatileRoutines: binder.callsVolatileRoutines,
-      comparesParameters: comparesParameters)
+      comparesParameters: comparesParameters, tablesOfLocks: tablesOfLocks)
   }
 
   func planned(_ modification: BoundModification) -> PlannedModification {
@@ -297,6 +298,7 @@ final class Planner {
     case .limit(let input, let count, let offset, let ties):
       return filtered(self.limit(input, count, offset, ties, needed: needed.union(slots(filters))), filters)
     case .lock(let lock):
+      tablesOfLocks += lock.targets.map(\.table.id).filter { !tablesOfLocks.contains($0) }
       let inner = needed.union(slots(filters + node.expressions)).union(lock.targets.map(\.keySlot))
       let child = plan(lock.input, needed: inner, wanted: wanted, limit: filters.isEmpty ? limit : nil)
       return filtered(

@@ -41,6 +41,7 @@ extension SQLSession {
         guard let name, let kept else { continue }
         tables[name] = Self.transitionTable(name, table)
         rows[name] = kept
+        transitions.isSeen = true
       }
     }
     return try inTrigger(tables, rows) { () throws(SQLError) in

@@ -34,6 +34,8 @@ final class TableTriggers {
   let catalog: CatalogSnapshot
   let role: String
   private let entries: [Entry]
+  /// Whether any fires for statements, or has transition tables.
+  let concernsStatements: Bool
   private let rows: ValueBuffer
 
   init(_ table: TableDescriptor, _ binder: Binder, role: String) throws(SQLError) {
@@ -54,6 +56,9 @@ final class TableTriggers {
       entries.append(Entry(trigger, routine, condition))
     }
     self.entries = entries
+    concernsStatements = entries.map(\.descriptor).contains {
+      !$0.kind.contains(.row) || ($0.oldTable ?? $0.newTable) != nil
+    }
     rows = ValueBuffer(table.columns.count * 2)
   }
 
@@ -138,12 +143,6 @@ extension Binder {
   }
 }
 
-/// The rows that a statement has changed, for triggers with transition tables.
-final class TransitionRows {
-  var old: KeptRows?
-  var new: KeptRows?
-}
-
 /// A trigger's function, and what its TG_ variables are told.
 final class PreparedTrigger {
   /// `RoutineEpoch.number`.
@@ -221,8 +220,7 @@ final class TriggerRunner {
   private let triggers: TableTriggers
   private let services: any StatementServices
   private let updated: [Int]
-  private var transitions: [UInt8: TransitionRows] = [:]
-  private var rules: [CheckRule] = []
+  private var events: [UInt8: StatementEvents.Event] = [:]
   private var matched: [UInt8: [TableTriggers.Entry]] = [:]
 
   init(_ triggers: TableTriggers, _ services: any StatementServices, updated: [Int]) {
@@ -240,7 +238,11 @@ final class TriggerRunner {
 
   // MARK: Statements
 
-  func begin(_ event: TriggerKind) throws(SQLError) {
+  func begin(_ event: TriggerKind, among shared: StatementEvents = StatementEvents()) throws(SQLError) {
+    let state = shared.event(event, of: triggers.table)
+    events[event.rawValue] = state
+    guard !state.hasBegun else { return }
+    state.hasBegun = true
     for entry in matching([.before, event]) {
       _ = try services.fire(entry, triggers.table, event, old: nil, new: nil, nil, into: Arena(initialBytes: 64))
     }
@@ -250,22 +252,25 @@ final class TriggerRunner {
     let width = triggers.table.livePlaces.count
     if old { rows.old = services.keptRows(width: width) }
     if new { rows.new = services.keptRows(width: width) }
-    transitions[event.rawValue] = rows
+    state.transitions = rows
   }
 
   func end(_ event: TriggerKind, _ pending: inout CheckQueue) {
-    for entry in matching(event) { queue(entry, event, old: nil, new: nil, &pending) }
+    for entry in matching(event) {
+      let rule = rule(entry, event)
+      rule.copyCount += 1
+      pending.append(PendingCheck(rule: rule))
+    }
   }
 
-  private func queue(
-    _ entry: TableTriggers.Entry, _ event: TriggerKind, old: [Datum]?, new: [Datum]?, _ pending: inout CheckQueue
-  ) {
-    let known = rules.first { $0.trigger?.entry === entry && $0.trigger?.event == event }
-    let trigger = PendingTrigger(
-      triggers: triggers, entry: entry, event: event, transitions: transitions[event.rawValue])
-    let rule = known ?? CheckRule(.trigger(trigger))
-    if known == nil { rules.append(rule) }
-    pending.append(PendingCheck(rule: rule, old: old, new: new))
+  private func rule(_ entry: TableTriggers.Entry, _ event: TriggerKind) -> CheckRule {
+    let state = events[event.rawValue] ?? StatementEvents.Event()
+    if let known = state.rules.first(where: { $0.trigger?.entry === entry }) { return known }
+    let rule = CheckRule(
+      .trigger(PendingTrigger(triggers: triggers, entry: entry, event: event, transitions: state.transitions)))
+    state.rules.append(rule)
+    events[event.rawValue] = state
+    return rule
   }
 
   // MARK: Rows
@@ -296,7 +301,7 @@ final class TriggerRunner {
 
   /// Notes the row for transition tables.
   func collect(_ event: TriggerKind, old: ValueBuffer?, new: ValueBuffer?) throws(SQLError) {
-    guard let rows = transitions[event.rawValue] else { return }
+    guard let rows = events[event.rawValue]?.transitions else { return }
     for (kept, row) in [(rows.old, old), (rows.new, new)] {
       guard let kept, let row else { continue }
       try kept.addRow()
@@ -316,7 +321,7 @@ final class TriggerRunner {
     for entry in entries where try triggers.holds(entry, old: old, new: new, &context) {
       if oldData == nil, let old { oldData = (0..<old.count).map { Datum(old[$0]) } }
       if newData == nil, let new { newData = (0..<new.count).map { Datum(new[$0]) } }
-      queue(entry, event, old: oldData, new: newData, &pending)
+      pending.append(PendingCheck(rule: rule(entry, event), old: oldData, new: newData))
     }
   }
 }

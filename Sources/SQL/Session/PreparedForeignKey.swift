@@ -88,6 +88,7 @@ final class PreparedForeignKey {
   // The first parameters are the old key's values; those of the new one follow.
   private(set) lazy var selectAll = "SELECT 1 FROM \(childRows) WHERE \(condition)"
   private(set) lazy var selectOne = selectAll + " LIMIT 1"
+  private(set) lazy var lockOne = selectOne + " FOR KEY SHARE"
   private(set) lazy var onDelete =
     key.onDelete == .cascade
     ? "DELETE FROM \(childRows) WHERE \(condition)"

@@ -229,14 +229,14 @@ extension SQLSession {
         let runner = prepared.runner, !runner.isBusy,
         isPlannedForPath(prepared), isPlannedForSizes(prepared)
       {
-        if try lockTables(runner.changedTables) { return runner }
+        if try lockTables(runner.lockedTables) { return runner }
         continue
       }
       let binder = try binder(for: prepared)
       let plan = try plan(prepared, binder)
-      let changed = plan.changedTables
-      guard try lockTables(changed) else { continue }
-      let runner = try StatementRunner(plan, self, changing: changed, measuring: measurement == nil ? .none : .some)
+      let locked = plan.lockedTables
+      guard try lockTables(locked) else { continue }
+      let runner = try StatementRunner(plan, self, locking: locked, measuring: measurement == nil ? .none : .some)
       if let measurement {
         measurement.runner = runner
         measurement.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
@@ -344,7 +344,7 @@ extension SQLSession {
     }
   }
 
-  /// Locks the records of the tables that the statement changes; false if one was altered after the snapshot.
+  /// Locks the records of the tables whose rows the statement changes or locks; false if one was altered after the snapshot.
   private func lockTables(_ keys: [[UInt8]]) throws(SQLError) -> Bool {
     for key in keys {
       if try !lockTable(key) { return false }
@@ -384,13 +384,13 @@ extension PlannedStatement {
     return !columns.isEmpty
   }
 
-  /// The keys of the records of the tables that the statement changes.
-  var changedTables: [[UInt8]] {
+  /// The keys of the records of the tables whose rows the statement changes or locks.
+  var lockedTables: [[UInt8]] {
     var tables: [TableDescriptor] = []
     if case .modification(let modification) = body { tables.append(modification.bound.table) }
     for common in commonTables {
       if case .modification(let modification) = common.body { tables.append(modification.bound.table) }
     }
-    return tables.map { KeySpace.object(.table, $0.id) }
+    return (tables.map(\.id) + tablesOfLocks).map { KeySpace.object(.table, $0) }
   }
 }

@@ -18,6 +18,7 @@ extension SQLSession {
     defer { lateChecks = CheckQueue() }
     var queue = checks
     while !queue.isEmpty {
+      lateChecks.events = queue.events
       try queue.forEach { (check) throws(SQLError) in try run(check, transaction) }
       // What a foreign key's action brings about comes after all that the statement itself does: another of its actions may yet
       // take away a row that is in the way, and a chain of any length takes no stack.
@@ -25,16 +26,17 @@ extension SQLSession {
     }
   }
 
+  func eventsOfActions() -> StatementEvents? { isActingForKey ? lateChecks.sharedEvents() : nil }
+
   private func run(_ check: PendingCheck, _ transaction: Transaction) throws(SQLError) {
     try checkInterrupt()
     let (old, new) = (check.old, check.new)
     switch check.rule.kind {
-    case .reference:
-      if let foreign = check.rule.foreignKey(in: try catalog()) { try require(foreign, new ?? [], transaction) }
+    case .reference: try require(check.rule, new ?? [], transaction)
     case .referenced(let table, _):
       guard let foreign = check.rule.foreignKey(in: try catalog()) else { return }
       try referenced(table, foreign, old ?? [], new, transaction)
-    case .trigger(let trigger): try fire(trigger, old: old, new: new)
+    case .trigger(let trigger): if check.rule.takeCopy() { try fire(trigger, old: old, new: new) }
     case .unique(let table, let index): try requireSingle(table, index, new ?? [], transaction)
     }
     // Locks take room as writes do.
@@ -82,8 +84,16 @@ extension SQLSession {
   }
 
   /// The values must be a key of the referenced table, now and until the transaction ends.
-  private func require(_ foreign: PreparedForeignKey, _ values: [Datum], _ transaction: Transaction) throws(SQLError) {
+  private func require(_ rule: CheckRule, _ values: [Datum], _ transaction: Transaction, tries: Int = 8)
+    throws(SQLError)
+  {
+    guard let foreign = rule.foreignKey(in: try catalog()) else { return }
     if try holdsReferenced(foreign, values, locksMissing: true, transaction) { return }
+    // A definition may have written the table, or its index, anew.
+    try freshSnapshot()
+    if tries > 1, try catalog().serial != foreign.catalogSerial {
+      return try require(rule, values, transaction, tries: tries - 1)
+    }
     // Where the check was put off, the row may have been changed or removed since.
     guard try runReference(foreign.selectOne, values, foreign.parameterTypes) > 0 else { return }
     if transaction.isolation == .repeatableRead { try refuseVanishedRow(foreign, values, transaction) }
@@ -161,7 +171,9 @@ extension SQLSession {
     if transaction.isolation != .readCommitted { try refuseNewerRows(foreign, old, transaction) }
     switch action {
     case .noAction, .restrict:
-      let found = try runReference(foreign.selectOne, old, foreign.parameterTypes)
+      var found = try runReference(foreign.selectOne, old, foreign.parameterTypes)
+      // Somebody may be deleting them.
+      if found > 0 { found = try runReference(foreign.lockOne, old, foreign.parameterTypes) }
       guard found == 0 else {
         throw SQLError(
           .foreignKeyViolation,

@@ -176,6 +176,7 @@ extension SQLSession: StatementServices {
       return try runChecks(pending, transaction)
     }
     var now = CheckQueue()
+    now.events = pending.events
     try pending.forEach { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica, check.rule.isReference { return }

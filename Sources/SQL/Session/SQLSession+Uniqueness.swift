@@ -24,8 +24,25 @@ extension SQLSession {
       )
     }
     _ = try sqlErrors { () throws(TransactionError) in unsafe try transaction.lock(key.bytes.buffer, .update, .wait) }
+    let found = try presentEntries(key.array, transaction)
+    guard found.count > 1, let storage = try catalog().tables[table.id]?.storage else { return }
+    // Somebody may be taking one of the rows away, or giving it another key.
+    for entry in found {
+      var row = ByteBuffer(capacity: 64)
+      row.append(KeySpace.prefix(storage) + entry.dropFirst(key.count))
+      try sqlErrors { () throws(TransactionError) in unsafe try transaction.awaitExclusiveHolder(of: row.bytes.buffer) }
+    }
+    guard try presentEntries(key.array, transaction).count > 1 else { return }
+    throw SQLError(
+      .uniqueViolation, "duplicate key value violates unique constraint \"\(index.name)\"",
+      detail: "Key \(describe(table, index.keys.compactMap(\.column), values)) already exists.",
+      schema: try catalog().schema(table.schema)?.name, table: table.name, constraint: index.name)
+  }
+
+  /// Some of the entries that have the key now: two at least, if there are two.
+  private func presentEntries(_ key: [UInt8], _ transaction: Transaction) throws(SQLError) -> Set<[UInt8]> {
     try freshSnapshot()
-    let range = KeyRange(lower: key.array, upper: key.array + [KeyCodec.afterAll])
+    let range = KeyRange(lower: key, upper: key + [KeyCodec.afterAll])
     var entries = try entries(range, transaction)
     if transaction.isolation != .readCommitted {
       // What was committed after the snapshot counts as well.
@@ -40,11 +57,7 @@ extension SQLSession {
         return present
       }
     }
-    guard entries.count > 1 else { return }
-    throw SQLError(
-      .uniqueViolation, "duplicate key value violates unique constraint \"\(index.name)\"",
-      detail: "Key \(describe(table, index.keys.compactMap(\.column), values)) already exists.",
-      schema: try catalog().schema(table.schema)?.name, table: table.name, constraint: index.name)
+    return entries
   }
 
   /// The first entries of a range: two that are there say all, and at most one that others removed can be among them.

@@ -88,7 +88,7 @@ extension SQLSession {
     let binder = try binder(for: prepared)
     let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values))
     guard kept.replanning?.takes(plan) == true else { return kept }
-    let runner = try StatementRunner(plan, self, changing: kept.changedTables, measuring: kept.state.measuring)
+    let runner = try StatementRunner(plan, self, locking: kept.lockedTables, measuring: kept.state.measuring)
     measurement?.runner = runner
     measurement?.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
     return runner

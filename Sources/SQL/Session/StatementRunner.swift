@@ -19,8 +19,8 @@ final class StatementRunner {
   private let evaluator: EvaluatingSource
   let columns: [ColumnDescription]
   let returnsRows: Bool
-  /// The keys of the records of the tables that it changes.
-  let changedTables: [[UInt8]]
+  /// The keys of the records of the tables whose rows it changes or locks.
+  let lockedTables: [[UInt8]]
   /// Whether it takes locks of rows, so that it can meet a conflict.
   var mayMeetConflicts: Bool { state.takesLocks }
   /// Whether a run is under way: a cached runner that is busy is not used again.
@@ -31,12 +31,12 @@ final class StatementRunner {
   private weak var reader: SQLSession?
 
   init(
-    _ plan: PlannedStatement, _ session: SQLSession, changing changedTables: [[UInt8]] = [],
+    _ plan: PlannedStatement, _ session: SQLSession, locking lockedTables: [[UInt8]] = [],
     measuring: Measuring = .none
   ) throws(SQLError) {
     try session.checkPopulated(plan.relations)
     self.plan = plan
-    self.changedTables = changedTables
+    self.lockedTables = lockedTables
     replanning = Replanning(plan)
     returnsRows = plan.returnsRows
     state = try ExecutionState(plan, services: session, measuring: measuring)

@@ -189,7 +189,7 @@ extension LockTable {
   /// Whether no range lock or mark of another conflicts. Lets go of the stripe's latch for a moment, since `waitLatch` comes first.
   /// The answer lasts as long as the stripe is held: a new range lock looks at every stripe before it looks at the claims.
   @inline(never)
-  private func isFreeAmongOthers(
+  func isFreeAmongOthers(
     _ owner: LockOwner, _ key: UnsafeRawBufferPointer, _ strength: UInt8, _ stripe: UnsafeMutablePointer<Stripe>
   ) -> Bool {
     unsafe unlatch(stripe)

@@ -61,6 +61,11 @@ extension LockTable {
           transaction: owner.reference, keys: lock.range, strength: .update, isGranted: lock.isGranted,
           isPrepared: owner.isPrepared))
     }
+    let waiters = unsafe waiting.map { unsafe $0.takeUnretainedValue() }
+    let sessions = waiters.reduce(into: [:]) { $0[$1.reference] = blockers(of: $1).map(\.session) }
+    for place in result.indices where !result[place].isGranted {
+      result[place].blockers = sessions[result[place].transaction] ?? []
+    }
     return result
   }
 

@@ -40,6 +40,8 @@ struct LockNode: BitwiseCopyable {
   var strength: UInt8
   var holder: Unmanaged<LockOwner>?
   var crowd: Unmanaged<LockCrowd>?
+  /// The last holder that has removed the key (LockTable+Removals.swift).
+  var remover: UInt64 = 0
 
   var keyBytes: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: key, count: Int(keyCount)) }
 }

@@ -42,7 +42,7 @@ extension Transaction {
   /// What was cancelled before was meant for another call. Only the thread that uses the transaction.
   package func forgetCancel() { isCancelled.store(false, ordering: .relaxed) }
 
-  private func prepareLock(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> (Int, Version) {
+  func prepareLock(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> (Int, Version) {
     try checkActive()
     if isReadOnly { throw readOnlyError }
     guard key.count > 0 && key.count <= WriteBatch.maximumKeySizeBytes else {
@@ -67,11 +67,7 @@ extension Transaction {
       } else {
         let outcome = try lockSlowly(entry, strength, wait, whenGranted: nil)
         if outcome == .skipped { return .skipped }
-        if outcome == .waiting {
-          do throws(TransactionError) {
-            try manager.lockTable.awaitGrant(self, timeoutNanoseconds: lockTimeoutNanoseconds)
-          } catch { throw failed(error) }
-        }
+        if outcome == .waiting { try awaitGrant() }
         unsafe writes.setStrength(entry, strength)
       }
     } else if isolation != .readCommitted {
@@ -79,6 +75,13 @@ extension Transaction {
       return .unchanged
     }
     return try outcome(entry, strength, snapshot, allowsNewer)
+  }
+
+  @inline(__always)
+  func awaitGrant() throws(TransactionError) {
+    do throws(TransactionError) {
+      try manager.lockTable.awaitGrant(self, timeoutNanoseconds: lockTimeoutNanoseconds)
+    } catch { throw failed(error) }
   }
 
   /// Takes a lock that can be had without a word with anybody: in the lock table, or, once very many are held, in the
@@ -124,7 +127,7 @@ extension Transaction {
   }
 
   @inline(never)
-  private func lockSlowly(
+  func lockSlowly(
     _ entry: Int, _ strength: UInt8, _ wait: WaitPolicy,
     whenGranted: (@Sendable (Result<Void, TransactionError>) -> Void)?
   ) throws(TransactionError) -> LockRequestOutcome {

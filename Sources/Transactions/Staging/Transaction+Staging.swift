@@ -56,7 +56,7 @@ extension Transaction {
     let places = savepoints.isEmpty ? [] : placesInClaim
     for end in pointsToReturnTo(after: staged.last.sequence) {
       // A return to a savepoint leaves what is staged for it, so that must have the locks that were taken before.
-      let count = savepoints.first { $0.writes.sequence == end }?.claimedCount
+      let count = savepoints.first { $0.writes.sequence == end }?.locks.claimedCount
       try parts.add(after: staged.last.sequence, through: end) { entry in count.map { places[entry] < $0 } ?? false }
     }
     try parts.add(after: staged.last.sequence, through: unsafe writes.sequence) { _ in true }
@@ -100,7 +100,7 @@ extension Transaction {
     staged.noteStaged()
     claim?.latch.unlock()
     claim?.stage()
-    for index in savepoints.indices { savepoints[index].claimedCount = 0 }
+    for index in savepoints.indices { savepoints[index].locks.claimedCount = 0 }
     // What the caller has read of it may be in use until the next time.
     staleMemory = old
     usedMemory = nil

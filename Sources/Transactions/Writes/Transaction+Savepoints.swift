@@ -5,8 +5,7 @@ extension Transaction {
     savepointSerial += 1
     unsafe savepoints.append(
       SavepointState(
-        serial: savepointSerial, writes: writes.openSavepoint(), heldCount: held.count,
-        claimedCount: claim?.taken.count ?? 0, rangeLockCount: rangeLocks.count, metadataCount: metadata.count,
+        serial: savepointSerial, writes: writes.openSavepoint(), locks: lockMark, metadataCount: metadata.count,
         moveCount: moves.count, reads: footprint.mark))
     return Savepoint(depth: savepoints.count - 1, serial: savepointSerial)
   }
@@ -28,6 +27,24 @@ extension Transaction {
     let isWhole = returnStaged(to: mark.writes)
     metadata.removeLast(metadata.count - mark.metadataCount)
     moves.removeLast(moves.count - mark.moveCount)
+    unlock(downTo: mark.locks, hasUnstaged: staged != nil)
+    // What could not be undone must not be committed.
+    state = isWhole ? .active : .failed
+  }
+
+  /// The locks that are held now.
+  package var lockMark: LockMark {
+    unsafe LockMark(
+      heldCount: held.count, claimedCount: claim?.taken.count ?? 0, rangeLockCount: rangeLocks.count,
+      sequence: writes.sequence)
+  }
+
+  /// Gives back locks that turned out to be of no use. They stay if anything was written since.
+  package func unlock(since mark: LockMark) {
+    if unsafe writes.sequence == mark.sequence { unlock(downTo: mark, hasUnstaged: false) }
+  }
+
+  private func unlock(downTo mark: LockMark, hasUnstaged: Bool) {
     if unsafe held.count > mark.heldCount || rangeLocks.count > mark.rangeLockCount {
       manager.lockTable.unlock(self, downTo: mark.heldCount, ranges: mark.rangeLockCount, keepsClaim: true) {
         entry, strength in
@@ -36,15 +53,13 @@ extension Transaction {
       }
     }
     if claim != nil {
-      manager.lockTable.unclaim(self, downTo: mark.claimedCount, hasUnstaged: staged != nil) {
+      manager.lockTable.unclaim(self, downTo: mark.claimedCount, hasUnstaged: hasUnstaged) {
         unsafe keyHash(self.writes.entries.key($0))
       } unmark: {
         unsafe self.writes.setClaimed(Int($0), 0)
       }
     }
     if !lockedReads.isEmpty { rememberLockedReads() }
-    // What could not be undone must not be committed.
-    state = isWhole ? .active : .failed
   }
 
   /// Forgets the savepoint and those after it; keeps their work.
@@ -67,12 +82,19 @@ package struct Savepoint: Hashable, Sendable {
   let serial: UInt64
 }
 
-struct SavepointState {
-  var serial: UInt64
-  var writes: WriteSet.Mark
+/// How many locks of each kind a transaction held at some time.
+package struct LockMark {
   var heldCount: Int
   var claimedCount: Int
   var rangeLockCount: Int
+  /// Its last operation then.
+  var sequence: UInt64
+}
+
+struct SavepointState {
+  var serial: UInt64
+  var writes: WriteSet.Mark
+  var locks: LockMark
   var metadataCount: Int
   var moveCount: Int
   var reads: Footprint.Mark

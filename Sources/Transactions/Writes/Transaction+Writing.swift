@@ -12,8 +12,8 @@ extension Transaction {
     unsafe put(entry, value)
   }
 
-  /// Puts `value` under `key` if the key does not exist, and returns whether it did so. Does what `lock` for updating,
-  /// `getLatest` and `put` do in this order, and looks for the key's place once.
+  /// Puts `value` under `key` if the key does not exist, and returns whether it did so. Does what `reserve` and `put` do,
+  /// and looks for the key's place once.
   package func insert(
     _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
   ) throws(TransactionError) -> Bool {
@@ -22,7 +22,7 @@ extension Transaction {
     prepareWriting()
     let entry = unsafe try entry(of: key)
     // At repeatable read what others committed after the snapshot is found, too: a duplicate is a duplicate.
-    _ = try lock(entry, LockStrength.update.rawValue, .wait, snapshot, allowsNewer: true)
+    guard unsafe try lockUnlessTaken(entry, key, snapshot, allowsNewer: true) else { return false }
     switch unsafe try own(entry, key) {
     case .value: return false
     case .deleted: break
@@ -118,7 +118,7 @@ extension Transaction {
   }
 
   @inline(__always)
-  private func checkWritable(_ key: UnsafeRawBufferPointer, _ valueCount: Int) throws(TransactionError) {
+  func checkWritable(_ key: UnsafeRawBufferPointer, _ valueCount: Int) throws(TransactionError) {
     try checkActive()
     if isReadOnly { throw readOnlyError }
     guard key.count > 0 && key.count <= WriteBatch.maximumKeySizeBytes else {
