@@ -1,4 +1,5 @@
-internal import Storage
+internal import Encoding
+package import Storage
 
 // What a query sees that is read in pieces, with other statements of its transaction between them: a cursor, a portal that
 // is executed with a row limit.
@@ -43,6 +44,22 @@ package final class ReadView {
     let outside = transaction.exchange(hold, view: sequence)
     defer { transaction.restore(outside) }
     return try body()
+  }
+
+  /// The keys of `range` that others have written since an older view, in order; nil if they would take too much memory. Of a range
+  /// deletion only the first key is told.
+  package func keysWritten(in range: KeyRange, since older: ReadView) throws(TransactionError) -> [[UInt8]]? {
+    let manager = transaction.manager
+    var keys: Set<[UInt8]> = []
+    var roomSizeBytes = manager.options.stagingSizeBytes
+    func look() throws(StorageError) {
+      unsafe try manager.engine.forEachVersion(in: range, after: older.hold.version, upTo: hold.version) { key, _ in
+        if unsafe keys.insert(Array(key)).inserted { roomSizeBytes -= key.count + 80 }
+        return roomSizeBytes > 0
+      }
+    }
+    do throws(StorageError) { try look() } catch { try transaction.readAgain(after: error, look) }
+    return roomSizeBytes > 0 ? keys.sorted { $0.lexicographicallyPrecedes($1) } : nil
   }
 
   /// Lets go of the snapshot. Idempotent.

@@ -56,6 +56,25 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// Who merely looks whether a key is taken has no lock to learn it by.
+  @Test func aRemovalIsFollowedWithoutALock() throws {
+    let database = try TestDatabase(.held)
+    let (key, told) = (Array("k".utf8), Told())
+    let maker = try database.begin(.readCommitted)
+    try maker.put("k", "1")
+    try commit(maker, "made", told)
+    database.log.deliver()
+    let (remover, looker) = (try database.begin(.readCommitted), try database.begin(.readCommitted))
+    #expect(try key.withUnsafeBytes { try looker.occupant($0) != nil })
+    try key.withUnsafeBytes { try remover.remove($0) }
+    try commit(remover, "removed", told)
+    database.log.apply(1)
+    #expect(try key.withUnsafeBytes { try looker.occupant($0) == nil })
+    looker.rollback()
+    database.log.deliver()
+    database.expectEmpty()
+  }
+
   /// The lock may stand for other keys than its own.
   @Test(arguments: [false, true]) func aLockWithoutAWriteIsFollowedAsWell(waits: Bool) throws {
     let database = try TestDatabase(.held)

@@ -1,6 +1,9 @@
-"""What serving costs besides time: stalls while tables are written, and memory."""
+"""What serving costs besides time: stalls while tables are written or indexes built, and memory."""
+import os
+import statistics
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import cases
 
@@ -20,6 +23,9 @@ def costs(options):
             lambda world, system, size=size, longer=longer: stalls(world, system, size, longer),
             f"pgbench -M prepared -c 8 -R {RATE}; latency counts from when a transaction was due, so a stall is felt by all that "
             "it holds up; the first row is the baseline of the second"))
+    found.append(cases.Case(
+        "costs", "Updates at a steady rate while indexes are built concurrently, served", "4 clients", 0, cases.SQL, beside_builds,
+        "pgbench -M prepared -c 4 -R 500 changes the indexed column of --rows rows; ms is the time of CREATE INDEX CONCURRENTLY"))
     note = (
         "proportional set size of all its processes: freshly started, the most meanwhile, and 2 s after; PostgreSQL does not "
         "count what the kernel caches for it, and has 128 MB of buffers; SynodDB's cache may grow to 256 MB")
@@ -42,6 +48,26 @@ def stalls(world, system, size, longer):
     if "bytes" in figures:
         figures["amplification"] = figures["bytes"] / (8 + size)
     return figures
+
+
+def beside_builds(world, system) -> dict:
+    server, rows = world.server(system), world.options.rows
+    cases.prepared(server, "indexed", lambda server: cases.psql(
+        server, "CREATE TABLE indexed (id int PRIMARY KEY, name text)",
+        f"INSERT INTO indexed SELECT i, md5(i::text) FROM generate_series(1, {rows}) i", "VACUUM ANALYZE indexed"))
+    world.settle()
+    script = os.path.join(world.work, "indexed.sql")
+    with open(script, "w") as file:
+        file.write(f"\\set id random(1, {rows})\nUPDATE indexed SET name = md5(name) WHERE id = :id;\n")
+    times = []
+    with ThreadPoolExecutor() as pool:
+        updates = pool.submit(cases.pgbench, world, server, ["-f", script, "-R", "500"], 4, what="indexed", longer=4)
+        while not times or not updates.done():
+            start = time.monotonic()
+            cases.psql(server, "CREATE INDEX CONCURRENTLY indexed_name ON indexed (name)")
+            times.append((time.monotonic() - start) * 1000)
+            cases.psql(server, "DROP INDEX CONCURRENTLY indexed_name")
+    return {"ms": statistics.median(times), **{name: updates.result()[name] for name in ("p50", "p95", "p99", "p999")}}
 
 
 def transactions(world, server, longer=1):

@@ -50,6 +50,20 @@ final class IndexBuilder {
 
   private func key(_ entry: Entry) -> Bytes { bytes.bytes[entry.offset..<entry.offset + Int(entry.keyCount)] }
 
+  /// Deletes what was collected, and forgets it.
+  func erase(_ transaction: Transaction) throws(SQLError) {
+    var meter = StopMeter()
+    for entry in entries {
+      try meter.spend(64)
+      try sqlErrors { () throws(TransactionError) in
+        unsafe try transaction.deleteUnshared(key(entry).buffer)
+        try transaction.makeRoom()
+      }
+    }
+    entries.removeAll(keepingCapacity: true)
+    bytes.removeAll()
+  }
+
   /// Puts what was collected, and forgets it.
   ///
   /// - Parameter duplicate: makes the error for a key that is there already, of the key and the value that were refused.

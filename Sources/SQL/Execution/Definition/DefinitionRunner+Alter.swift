@@ -495,6 +495,17 @@ extension DefinitionRunner {
   private func setNotNull(_ name: Syntax.Name, _ table: TableDescriptor) throws(SQLError) {
     let column = try column(name, table)
     try lockForChange(table)
+    func proves(_ condition: Syntax.Expression) -> Bool {
+      if case .and(let parts) = condition.kind { return parts.contains(where: proves) }
+      guard case .isTest(let tested, .null, true) = condition.kind, case .column([column.name]) = tested.kind else {
+        return false
+      }
+      return true
+    }
+    // Migrations validate such a check first, so that writers need not wait while the rows are read.
+    if table.checks.contains(where: { $0.isValidated && proves($0.expression.tree) }) {
+      return try change(name, table) { $0.notNull = true }
+    }
     try forEachRow(table) { (row, _) throws(SQLError) in
       if row[column.place].isNull {
         throw SQLError(
@@ -658,11 +669,12 @@ extension DefinitionRunner {
     var record = table.record
     if let index = record.foreignKeys.firstIndex(where: { $0.name == name.text }) {
       guard let parent = try catalog().tables[record.foreignKeys[index].referencedTable] else { return }
-      try lockForChange(table)
-      try validate(record.foreignKeys[index], table, parent, isEnforced: true)
+      try validating(table) { () throws(SQLError) in
+        try validate(record.foreignKeys[index], table, parent, isEnforced: true)
+      }
       record.foreignKeys[index].isValidated = true
     } else if let index = record.checks.firstIndex(where: { $0.name == name.text }) {
-      try validate(record.checks[index], table)
+      try validating(table) { () throws(SQLError) in try requireAllRows(of: table, obey: record.checks[index]) }
       record.checks[index].isValidated = true
     } else {
       throw SQLError(

@@ -24,7 +24,7 @@ extension DefinitionRunner {
     }
   }
 
-  private func table(_ id: ObjectID) throws(SQLError) -> TableDescriptor {
+  func table(_ id: ObjectID) throws(SQLError) -> TableDescriptor {
     guard let table = try catalog().tables[id] else { throw SQLError(.internalError, "table \(id) is not there") }
     return table
   }
@@ -354,6 +354,10 @@ extension DefinitionRunner {
   /// Checks every row of `table` against a new constraint.
   func validate(_ check: CheckConstraint, _ table: TableDescriptor) throws(SQLError) {
     try lockForChange(table)
+    try requireAllRows(of: table, obey: check)
+  }
+
+  func requireAllRows(of table: TableDescriptor, obey check: CheckConstraint) throws(SQLError) {
     let bound = try session.makeBinder().rowCondition(check.expression.tree, table, .check)
     let test = try CompiledExpression(bound.withoutPositions)
     let (_, evaluator) = try makeEvaluator()

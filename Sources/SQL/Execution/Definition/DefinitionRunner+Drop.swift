@@ -26,6 +26,10 @@ extension DefinitionRunner {
       try check(relation, is: drop.kind)
       if !targets.contains(where: { $0.id == relation.id }) { targets.append(relation) }
     }
+    for case .index(let index) in targets where drop.concurrently {
+      let tables = [try table(index.table)]
+      if try shareWithWriters(tables) { try takeFromWriters(tables) }
+    }
     try dropAll(targets, cascade: drop.behavior == .cascade)
     return tag
   }

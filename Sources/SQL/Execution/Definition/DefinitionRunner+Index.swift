@@ -61,7 +61,8 @@ extension DefinitionRunner {
       throw SQLError(
         .featureNotSupported, "cannot create index on partitioned table \"\(table.name)\" concurrently")
     }
-    try build(index, on: table, isNew: false, isOnly: create.table.only)
+    let isFilled = try create.concurrently ? fillConcurrently([index]) : false
+    try build(index, on: table, isNew: false, isOnly: create.table.only, isFilled: isFilled)
     return "CREATE INDEX"
   }
 
@@ -143,7 +144,7 @@ extension DefinitionRunner {
 
   /// Adds an index to a table: its record, and an entry for every row.
   func build(
-    _ index: IndexDescriptor, on table: TableDescriptor, isNew: Bool, isOnly: Bool = false
+    _ index: IndexDescriptor, on table: TableDescriptor, isNew: Bool, isOnly: Bool = false, isFilled: Bool = false
   ) throws(SQLError) {
     if !isNew { try lockForChange(table) }
     let record = table.record
@@ -151,7 +152,7 @@ extension DefinitionRunner {
       changes.put(.table(record))
       changes.put(.index(index))
     }
-    if !isNew { try fill(index, table.id) }
+    if !isNew, !isFilled { try fill(index, table.id) }
     guard table.isPartitioned, !isOnly else { return }
     for child in try children(table) { try inherit(index, table, child, isNew: isNew) }
   }
@@ -159,20 +160,7 @@ extension DefinitionRunner {
   /// Writes the entries of an index for the rows that are there.
   func fill(_ index: IndexDescriptor, _ id: ObjectID) throws(SQLError) {
     guard let table = try catalog().tables[id] else { return }
-    let writer = try TableWriter(table, try session.makeBinder(), sequences: session.database.sequences)
-    let (_, evaluator) = try makeEvaluator()
-    let builder = IndexBuilder()
-    func write() throws(SQLError) {
-      try builder.write(transaction) { key, value in
-        unsafe writer.duplicate(index, key: key, value: value, transaction, &evaluator.context)
-      }
-    }
-    try forEachRow(table) { (row, key) throws(SQLError) in
-      evaluator.arena.reset()
-      unsafe try writer.index(index, row, rowKey: key, builder, &evaluator.context)
-      if builder.isFull { try write() }
-    }
-    try write()
+    _ = try GrowingIndex(index, of: table, self)
   }
 
   func reindex(_ reindex: Syntax.Reindex) throws(SQLError) -> String {
@@ -184,7 +172,7 @@ extension DefinitionRunner {
         throw SQLError(
           .undefinedTable, "index \"\(reindex.name.name)\" does not exist", position: place(reindex.name.position))
       }
-      indexes = [index] + catalog.indexes.filter { catalog.lineage(of: $0).contains(index.id) }
+      indexes = [index] + catalog.indexes.filter { $0.id != index.id && catalog.lineage(of: $0).contains(index.id) }
     case .table:
       let table = try session.makeBinder().table(reindex.name, for: "reindex")
       indexes = ([table] + (table.isPartitioned ? catalog.descendants(of: table) : [])).flatMap(\.indexes)
@@ -195,20 +183,25 @@ extension DefinitionRunner {
       indexes = catalog.indexes.filter { $0.schema == schema.id }
     case .database, .system: indexes = catalog.indexes
     }
-    for index in indexes where !index.isPrimary {
-      guard let table = try self.catalog().tables[index.table] else { continue }
-      try lockForChange(table)
+    indexes.removeAll(where: \.isPrimary)
+    let renewed = try indexes.map { (index) throws(SQLError) in
       var fresh = index
       fresh.storage = try newID()
       for (place, key) in fresh.keys.enumerated() where key.items == .scalars {
         fresh.keys[place].items = ItemClass.whole(key.type)
       }
+      return fresh
+    }
+    let isFilled = try reindex.concurrently ? fillConcurrently(renewed) : false
+    for (index, fresh) in zip(indexes, renewed) {
+      guard let table = try self.catalog().tables[index.table] else { continue }
+      try lockForChange(table)
       let record = table.record
       try apply { changes in
         changes.put(.table(record))
         changes.put(.index(fresh))
       }
-      try fill(fresh, table.id)
+      if !isFilled { try fill(fresh, table.id) }
       try deleteAll(index.storage)
     }
     return "REINDEX"

@@ -9,7 +9,8 @@ internal import Values
 //
 // 1. Whoever changes a table's record waits for the statements that change the table's rows, and those that come later
 //    find the record changed and plan anew.
-// 2. Work over existing rows (building an index, checking a constraint) happens after that wait, over a fresh snapshot.
+// 2. Work over existing rows (building an index, checking a constraint) happens after that wait, over a fresh snapshot; or before
+//    it, as DefinitionRunner+Concurrent.swift says.
 
 /// Runs one DDL statement.
 final class DefinitionRunner {
@@ -254,12 +255,12 @@ final class DefinitionRunner {
   }
 
   /// Waits for those who write to the table, also through one that has its rows for its own.
-  func lockRecords(of table: TableDescriptor) throws(SQLError) {
+  func lockRecords(of table: TableDescriptor, _ strength: LockStrength = .update) throws(SQLError) {
     let transaction = self.transaction
     let locked = try catalog().ancestors(of: table).reversed() + [table]
     for relative in locked {
       _ = try sqlErrors { () throws(TransactionError) in
-        try transaction.lock(KeySpace.object(.table, relative.id), .update, .wait)
+        try transaction.lock(KeySpace.object(.table, relative.id), strength, .wait)
       }
     }
     // Before work over rows: it would be for a table as it was.
