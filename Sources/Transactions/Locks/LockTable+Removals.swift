@@ -3,7 +3,7 @@ internal import Platform
 // Which locked keys are about to go: see Transaction+Occupancy.swift.
 
 extension LockTable {
-  /// For the one who has the key's node locked for update. It lasts as long as that lock.
+  /// For the one who has the key's node locked for update. A rollback to a savepoint that leaves the lock leaves this, too.
   func noteRemoval(_ key: UnsafeRawBufferPointer, by owner: LockOwner) {
     let hash = unsafe keyHash(key)
     let stripe = unsafe stripe(of: hash)

@@ -82,9 +82,16 @@ extension Transaction {
   ) throws(TransactionError) -> Bool {
     let strength = LockStrength.update.rawValue
     if try lock(entry, strength, .skipLocked, snapshot, allowsNewer: allowsNewer) != .skipped { return true }
+    return unsafe try awaitUnlessTaken(entry, key, snapshot, allowsNewer: allowsNewer)
+  }
+
+  @inline(never)
+  private func awaitUnlessTaken(
+    _ entry: Int, _ key: UnsafeRawBufferPointer, _ snapshot: Version, allowsNewer: Bool
+  ) throws(TransactionError) -> Bool {
     // The second look is the one that counts as a read.
     if unsafe try occupant(key) != nil, unsafe try getLatest(key) != nil { return false }
-    _ = try lock(entry, strength, .wait, snapshot, allowsNewer: allowsNewer)
+    _ = try lock(entry, LockStrength.update.rawValue, .wait, snapshot, allowsNewer: allowsNewer)
     return true
   }
 }
