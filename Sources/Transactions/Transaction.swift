@@ -414,12 +414,12 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     unsafe try withBytes(key) { (key) throws(TransactionError) in unsafe try getNow(key) != nil }
   }
 
-  /// Whether `get` would find `key`; counts as no read.
-  func peek(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
+  /// What `get` would find; counts as no read.
+  func peek(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> [UInt8]? {
     let remembered = unsafe remembersReads
     unsafe remembersReads = false
     defer { unsafe remembersReads = remembered }
-    return unsafe try get(key) != nil
+    return unsafe try get(key).map { unsafe Array($0) }
   }
 
   /// The value that `existsNow` tells of.

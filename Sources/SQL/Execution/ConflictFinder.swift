@@ -95,7 +95,10 @@ final class ConflictFinder {
   private func settle(_ transaction: Transaction, _ mark: LockMark) throws(TransactionError) -> Bool {
     let isFresh = transaction.isolation == .readCommitted
     // Later statements must find the row that was in the way.
-    guard locksRows else { return unsafe try isFresh ? true : transaction.readOccupied(key.bytes.buffer) }
+    guard locksRows else {
+      return unsafe try isFresh
+        ? true : transaction.readOccupied(key.bytes.buffer, namesRow: !key.bytes.equals(rowKey.bytes))
+    }
     if lockedKey.bytes.equals(rowKey.bytes) { return true }
     if lockedKey.count > 0 { transaction.unlock(since: mark) }
     lockedKey.removeAll()

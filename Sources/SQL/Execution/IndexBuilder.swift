@@ -21,9 +21,12 @@ final class IndexBuilder {
   }
 
   /// Of entries and their bytes. Growing and sorting take up to thrice as much, beside the write set that they go to.
-  private let chunkBytes = min(96 << 20, ProcessMemory.limit / 24)
+  private let chunkBytes: Int
   private var entries: [Entry] = []
   private var bytes = ByteBuffer(capacity: 1 << 16)
+
+  /// - Parameter count: how many are at work together, and share the memory.
+  init(oneOf count: Int) { chunkBytes = min(96 << 20, ProcessMemory.limit / 24) / count }
 
   /// Whether it is time to write.
   var isFull: Bool { bytes.count + entries.count * MemoryLayout<Entry>.stride >= chunkBytes }

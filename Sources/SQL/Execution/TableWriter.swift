@@ -138,7 +138,7 @@ final class TableWriter {
   }
 
   @inline(__always)
-  private func areIdentical(_ old: ValueBuffer, _ new: ValueBuffer, _ places: [Int]) -> Bool {
+  func areIdentical(_ old: ValueBuffer, _ new: ValueBuffer, _ places: [Int]) -> Bool {
     places.allSatisfy { old[$0].isIdentical(to: new[$0]) }
   }
 
@@ -299,10 +299,9 @@ final class TableWriter {
   /// Adds to `builder` what entries an index, which is being built and is the transaction's own, has for a row that is
   /// there already.
   func index(
-    _ descriptor: IndexDescriptor, _ row: ValueBuffer, rowKey: Bytes, _ builder: IndexBuilder,
+    _ index: IndexWriter, _ row: ValueBuffer, rowKey: Bytes, _ builder: IndexBuilder,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
-    guard let index = indexes.first(where: { $0.descriptor.id == descriptor.id }) else { return }
     if index.hasItems { return try items.build(index, row, rowKey: rowKey, builder, &context) }
     guard try index.covers(row, &context) else { return }
     let isUnique = unsafe try index.entry(row, rowKey: rowKey, &context, key: &entryKey, value: &entryValue)

@@ -148,17 +148,21 @@ extension SQLSession {
     let start = if let definitionStart { definitionStart } else { try committedCatalog() }
     let changes = try applyTemporary(changes.touchingRelatives(try catalog()), transaction)
     guard !changes.isEmpty else { return }
-    let locks = CatalogLocks(changes, over: try sharedCatalog())
-    try sqlErrors { () throws(TransactionError) in
-      for lock in locks.ordered { _ = try transaction.lock(lock.key, lock.strength, .wait) }
-    }
-    try requireNoOthers(locks, since: start)
+    try take(CatalogLocks(changes, over: try sharedCatalog()), since: start)
     let shared = try sharedCatalog()
     let edit = CatalogEdit(changes, over: shared.access)
     try edit.write(transaction, over: shared)
     var own = if let ownDefinitions { ownDefinitions } else { OwnDefinitions(over: try committedCatalog()) }
     own.add(edit)
     ownDefinitions = own
+  }
+
+  /// Takes the locks of a definition that was worked out over `start`.
+  func take(_ locks: CatalogLocks, since start: CatalogSnapshot?) throws(SQLError) {
+    try sqlErrors { () throws(TransactionError) in
+      for lock in locks.ordered { _ = try transaction?.lock(lock.key, lock.strength, .wait) }
+    }
+    try requireNoOthers(locks, since: start)
   }
 
   /// - Throws: 40001 where others have committed since `start` what touches the same; whoever holds `locks` is met by no more.

@@ -343,32 +343,6 @@ extension SQLSession {
       throw SQLError(.indeterminateDatatype, "could not determine data type of parameter $\(index + 1)")
     }
   }
-
-  /// Locks the records of the tables whose rows the statement changes or locks; false if one was altered after the snapshot.
-  private func lockTables(_ keys: [[UInt8]]) throws(SQLError) -> Bool {
-    for key in keys {
-      if try !lockTable(key) { return false }
-    }
-    return true
-  }
-
-  /// Keeps others from altering `table` until the transaction ends; false if it was altered after the snapshot.
-  func lockTable(_ table: TableDescriptor) throws(SQLError) -> Bool {
-    try lockTable(KeySpace.object(.table, table.id))
-  }
-
-  private func lockTable(_ record: [UInt8]) throws(SQLError) -> Bool {
-    guard let transaction else { return true }
-    let outcome = try sqlErrors { () throws(TransactionError) in try transaction.lock(record, .keyShare, .wait) }
-    guard outcome == .changed else { return true }
-    guard transaction.isolation == .readCommitted else {
-      // Rows must not be written for a table as it was.
-      try sqlErrors { () throws(TransactionError) in try transaction.needNewerSnapshot(for: record) }
-      return false
-    }
-    try freshSnapshot()
-    return false
-  }
 }
 
 extension SQLError {
@@ -382,15 +356,5 @@ extension PlannedStatement {
   var returnsRows: Bool {
     if case .query = body { return true }
     return !columns.isEmpty
-  }
-
-  /// The keys of the records of the tables whose rows the statement changes or locks.
-  var lockedTables: [[UInt8]] {
-    var tables: [TableDescriptor] = []
-    if case .modification(let modification) = body { tables.append(modification.bound.table) }
-    for common in commonTables {
-      if case .modification(let modification) = common.body { tables.append(modification.bound.table) }
-    }
-    return (tables.map(\.id) + tablesOfLocks).map { KeySpace.object(.table, $0) }
   }
 }

@@ -84,6 +84,8 @@ extension SQLSession {
   }
 
   /// The values must be a key of the referenced table, now and until the transaction ends.
+  ///
+  /// - Parameter tries: bounds the looks for a missing row while others keep defining.
   private func require(_ rule: CheckRule, _ values: [Datum], _ transaction: Transaction, tries: Int = 8)
     throws(SQLError)
   {

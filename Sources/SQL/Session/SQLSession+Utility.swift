@@ -215,8 +215,10 @@ extension SQLSession {
       guard let transaction, !transaction.isReadOnly || strength != .keyShare else { continue }
       for table in tables {
         do throws(SQLError) {
+          let wait: WaitPolicy = lock.noWait ? .noWait : .wait
+          if lock.mode == .exclusive || lock.mode == .accessExclusive { try keepOutRowLocks(of: [table], wait) }
           _ = try sqlErrors { () throws(TransactionError) in
-            try transaction.lock(KeySpace.object(.table, table.id), strength, lock.noWait ? .noWait : .wait)
+            try transaction.lock(KeySpace.object(.table, table.id), strength, wait)
           }
         } catch {
           guard lock.noWait, error.state == .lockNotAvailable else { throw error }

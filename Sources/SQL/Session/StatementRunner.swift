@@ -19,8 +19,8 @@ final class StatementRunner {
   private let evaluator: EvaluatingSource
   let columns: [ColumnDescription]
   let returnsRows: Bool
-  /// The keys of the records of the tables whose rows it changes or locks.
-  let lockedTables: [[UInt8]]
+  /// The tables whose rows it changes or locks.
+  let lockedTables: [TableLock]
   /// Whether it takes locks of rows, so that it can meet a conflict.
   var mayMeetConflicts: Bool { state.takesLocks }
   /// Whether a run is under way: a cached runner that is busy is not used again.
@@ -31,7 +31,7 @@ final class StatementRunner {
   private weak var reader: SQLSession?
 
   init(
-    _ plan: PlannedStatement, _ session: SQLSession, locking lockedTables: [[UInt8]] = [],
+    _ plan: PlannedStatement, _ session: SQLSession, locking lockedTables: [TableLock] = [],
     measuring: Measuring = .none
   ) throws(SQLError) {
     try session.checkPopulated(plan.relations)

@@ -67,6 +67,10 @@ extension LockTable {
       result[place].blockers = sessions[result[place].transaction] ?? []
     }
     return result
+      + standingBack.map {
+        LockInformation(
+          transaction: $0, keys: $1.keys, strength: $1.strength, isGranted: false, blockers: $1.holders.map(\.session))
+      }
   }
 
   /// What does not hold of a key that more than one transaction wants; nil if all does. Under `waitLatch` and the stripe's
@@ -97,6 +101,16 @@ extension LockTable {
     }
     guard let holder = unsafe node.pointee.holder else { return [] }
     return unsafe [(holder.takeUnretainedValue(), node.pointee.strength)]
+  }
+}
+
+extension Transaction {
+  /// Runs `pause`, during which the transaction is shown to wait for what it was refused, and is in nobody's way.
+  package func standingBack<E>(from refusal: LockRefusal, _ pause: () throws(E) -> Void) throws(E) {
+    let table = manager.lockTable
+    table.waitLatch.withLock { table.standingBack[reference] = refusal }
+    defer { table.waitLatch.withLock { table.standingBack[reference] = nil } }
+    try pause()
   }
 }
 

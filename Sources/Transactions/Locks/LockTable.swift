@@ -143,6 +143,8 @@ final class LockTable: @unchecked Sendable {
   var rangeLocks: [RangeLock] = []
   /// Everybody who waits.
   var waiting: [Unmanaged<LockOwner>] = unsafe []
+  /// Who has left a queue and will ask again: only to be shown.
+  var standingBack: [TransactionReference: LockRefusal] = [:]
   var visitGeneration: UInt64 = 0
   let waits = Atomic<UInt64>(0)
   let deadlocks = Atomic<UInt64>(0)

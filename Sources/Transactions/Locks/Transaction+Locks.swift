@@ -42,6 +42,20 @@ extension Transaction {
   /// What was cancelled before was meant for another call. Only the thread that uses the transaction.
   package func forgetCancel() { isCancelled.store(false, ordering: .relaxed) }
 
+  /// Whether the transaction has any lock on `key`.
+  package func holds(_ key: [UInt8]) throws(TransactionError) -> Bool {
+    unsafe try withBytes(key) { (key) throws(TransactionError) in
+      let (entry, _) = unsafe try prepareLock(key)
+      return unsafe writes.strength(entry) > 0
+    }
+  }
+
+  /// What a lock on `key` would say at read committed, for who has locked another key in its place.
+  package func isChanged(_ key: [UInt8]) throws(TransactionError) -> Bool {
+    let (entry, snapshot) = unsafe try withBytes(key) { (key) throws(TransactionError) in unsafe try prepareLock(key) }
+    return try outcome(entry, LockStrength.keyShare.rawValue, snapshot, true) == .changed
+  }
+
   func prepareLock(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> (Int, Version) {
     try checkActive()
     if isReadOnly { throw readOnlyError }

@@ -67,10 +67,15 @@ extension Transaction {
   }
 
   /// Reads a key that has an `occupant`, from repeatable read on. The snapshot moves, if it must and can; false if the key is gone then.
-  package func readOccupied(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
+  ///
+  /// - Parameter namesRow: another value is another occupant.
+  package func readOccupied(_ key: UnsafeRawBufferPointer, namesRow: Bool) throws(TransactionError) -> Bool {
     let snapshot = try currentSnapshot()
-    if !isNewest(snapshot), let newer = unsafe try newestVersion(of: key, after: snapshot), unsafe try !peek(key) {
-      unsafe try meet(concurrentUpdate(KeyRange(key: Array(key)), newer), at: key)
+    if !isNewest(snapshot), let newer = unsafe try newestVersion(of: key, after: snapshot) {
+      let (seen, now) = unsafe (try peek(key), try getNow(key).map { unsafe Array($0) })
+      if seen == nil || namesRow && seen != now {
+        unsafe try meet(concurrentUpdate(KeyRange(key: Array(key)), newer), at: key)
+      }
     }
     return unsafe try get(key) != nil
   }

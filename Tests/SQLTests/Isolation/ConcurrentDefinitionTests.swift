@@ -110,6 +110,31 @@ import Transactions
     }
   }
 
+  @Test func itsFunctionsStayAndItsSiblingsGrowWithIt() throws {
+    let stage = try Stage()
+    let drop =
+      "DO $$ BEGIN SET LOCAL lock_timeout = 1; DROP FUNCTION gate; EXCEPTION WHEN lock_not_available THEN END $$"
+    stage.define("CREATE INDEX CONCURRENTLY i ON t (gate(id))", while: [drop])
+    #expect(stage.outcome() == "CREATE INDEX")
+    stage.run("CREATE INDEX j ON t (n)")
+    stage.define("REINDEX TABLE CONCURRENTLY t", while: ["UPDATE t SET n = -n WHERE id < 50"])
+    #expect(stage.outcome() == "REINDEX")
+    let built = try stage.entries()
+    stage.run("REINDEX INDEX j")
+    #expect(try built == stage.entries())
+  }
+
+  @Test func aRewriteIsToldWhomItWaitsFor() throws {
+    let stage = try Stage()
+    stage.run("CREATE TABLE c (t int REFERENCES t)")
+    stage.run("BEGIN; INSERT INTO c VALUES (1)")
+    stage.definer.submit("ALTER TABLE t ALTER n TYPE text")
+    stage.awaitDefiner()
+    #expect(stage.run("SELECT pg_blocking_pids(\(stage.definer.id))").contains("{\(stage.writer.id)}"))
+    stage.run("COMMIT")
+    #expect(stage.outcome() == "ALTER TABLE")
+  }
+
   @Test func aDuplicateThatComesMeanwhileLeavesNothing() throws {
     let stage = try Stage()
     let definition = "CREATE UNIQUE INDEX CONCURRENTLY i ON t (gate(n))"

@@ -38,6 +38,7 @@ extension DefinitionRunner {
     for action in alter.actions { try checkMaterialized(table, action) }
     let isOnly = alter.relation.only
     var byStep = Dictionary(grouping: alter.actions) { $0.kind.step }
+    if [.setType, .addColumn, .addKey].contains(where: byStep.keys.contains) { try keepOutRowLocks(of: table) }
     for step in AlterStep.allCases {
       guard let actions = byStep.removeValue(forKey: step) else { continue }
       for action in actions { try checkOnly(action, table, isOnly: isOnly) }

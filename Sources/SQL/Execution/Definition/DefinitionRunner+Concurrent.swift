@@ -43,7 +43,9 @@ extension DefinitionRunner {
       let holders = Set(refusal.holders.map(\.id))
       inTheWay = holders.intersection(inTheWay ?? holders)
       if inTheWay?.isEmpty == true { (inTheWay, patience) = (holders, patience * 2) }
-      try session.sleep(microseconds: Int64(pause / 1000))
+      try transaction.standingBack(from: refusal) { () throws(SQLError) in
+        try session.sleep(microseconds: Int64(pause / 1000))
+      }
     }
   }
 
@@ -65,13 +67,21 @@ extension DefinitionRunner {
     }
   }
 
-  /// Writes the entries of new indexes (GrowingIndex.swift), and ends with their tables locked for a change. False, and nothing is
+  /// Writes the entries of new indexes (GrowingIndexes.swift), and ends with their tables locked for a change. False, and nothing is
   /// done, where others cannot write meanwhile.
   func fillConcurrently(_ indexes: [IndexDescriptor]) throws(SQLError) -> Bool {
-    let tables = try indexes.map { (index) throws(SQLError) in try table(index.table) }
+    let tables = try Set(indexes.map(\.table)).sorted().map(table)
+    var changes = CatalogChanges()
+    for index in indexes { changes.put(.index(index)) }
+    // Their names, and the functions and types that they are made with.
+    let locks = CatalogLocks(changes, over: try catalog())
     guard try shareWithWriters(tables) else { return false }
-    var growing: [GrowingIndex] = []
-    for (index, table) in zip(indexes, tables) { growing.append(try GrowingIndex(index, of: table, self)) }
+    try session.take(locks, since: session.definitionStart)
+    let growing = try tables.map { (table) throws(SQLError) in
+      let own = try GrowingIndexes(indexes.filter { $0.table == table.id }, of: table, self)
+      try own.fill()
+      return own
+    }
     func catchUp() throws(SQLError) -> Int {
       try growing.map { (index) throws(SQLError) in try index.catchUp() }.reduce(0, +)
     }

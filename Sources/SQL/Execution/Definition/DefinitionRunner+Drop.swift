@@ -235,6 +235,7 @@ extension DefinitionRunner {
   /// Waits for those who change the table's rows.
   private func lockForRemoval(_ table: TableDescriptor, for verb: String = "DROP TABLE") throws(SQLError) {
     try session.requireUnused(table, for: verb)
+    try keepOutRowLocks(of: table)
     try lockRecords(of: table)
   }
 

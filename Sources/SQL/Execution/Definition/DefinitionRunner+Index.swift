@@ -160,7 +160,7 @@ extension DefinitionRunner {
   /// Writes the entries of an index for the rows that are there.
   func fill(_ index: IndexDescriptor, _ id: ObjectID) throws(SQLError) {
     guard let table = try catalog().tables[id] else { return }
-    _ = try GrowingIndex(index, of: table, self)
+    try GrowingIndexes(table.indexes.filter { $0.id == index.id }, of: table, self).fill()
   }
 
   func reindex(_ reindex: Syntax.Reindex) throws(SQLError) -> String {
@@ -216,6 +216,7 @@ extension DefinitionRunner {
     _ table: TableDescriptor, into changed: TableRecord, primary: IndexDescriptor??,
     transform: ((ValueBuffer, ValueBuffer, inout EvaluationContext) throws(SQLError) -> Void)? = nil
   ) throws(SQLError) {
+    try keepOutRowLocks(of: table)
     try lockForChange(table)
     var record = changed
     record.storage = try newID()

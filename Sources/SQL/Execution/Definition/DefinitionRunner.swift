@@ -254,6 +254,11 @@ final class DefinitionRunner {
     }
   }
 
+  /// Before a table's rows go, or get another place; best before its record is locked (TableLocks.swift).
+  func keepOutRowLocks(of table: TableDescriptor) throws(SQLError) {
+    try session.keepOutRowLocks(of: try catalog().ancestors(of: table).reversed() + [table])
+  }
+
   /// Waits for those who write to the table, also through one that has its rows for its own.
   func lockRecords(of table: TableDescriptor, _ strength: LockStrength = .update) throws(SQLError) {
     let transaction = self.transaction

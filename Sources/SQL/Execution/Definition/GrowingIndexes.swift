@@ -12,25 +12,33 @@ internal import Values
 // 2. All old entries of a step go before any new one comes: rows may have exchanged their keys.
 // 3. It is one transaction: a build that fails, or whose server dies, leaves nothing.
 
-/// The entries of an index that is its transaction's own.
-final class GrowingIndex {
-  private typealias RowTaker = (ValueBuffer, Bytes) throws(SQLError) -> Void
-  private let index: IndexDescriptor
+/// The entries of one table's indexes that are their transaction's own.
+final class GrowingIndexes {
+  /// Is given a row, its key, and the row's other version, if there is one.
+  private typealias RowTaker = (ValueBuffer, Bytes, ValueBuffer?) throws(SQLError) -> Void
+  private let indexes: [IndexWriter]
   private let table: TableDescriptor
   private let runner: DefinitionRunner
   private let writer: TableWriter
   private let evaluator: EvaluatingSource
-  /// Whose rows have their entries.
+  /// Whose rows have their entries, once they are filled in.
   private var view: ReadView
 
-  /// Writes the entries of the rows that are there.
-  init(_ index: IndexDescriptor, of table: TableDescriptor, _ runner: DefinitionRunner) throws(SQLError) {
-    (self.index, self.table, self.runner) = (index, table, runner)
-    let indexed = TableDescriptor(table.record, indexes: table.indexes.filter { $0.id != index.id } + [index])
+  init(_ indexes: [IndexDescriptor], of table: TableDescriptor, _ runner: DefinitionRunner) throws(SQLError) {
+    (self.table, self.runner) = (table, runner)
+    let indexed = TableDescriptor(
+      table.record, indexes: table.indexes.filter(\.isPrimary) + indexes.filter { !$0.isPrimary })
     writer = try TableWriter(indexed, try runner.session.makeBinder(), sequences: runner.session.database.sequences)
+    self.indexes = writer.indexes
     evaluator = try runner.makeEvaluator().source
     view = try sqlErrors { () throws(TransactionError) in try ReadView(runner.transaction) }
-    try changeEntries(isErasing: false) { (take) throws(SQLError) in try runner.forEachRow(table, take) }
+  }
+
+  /// Writes the entries of the rows that are there. Before the transaction takes another snapshot.
+  func fill() throws(SQLError) {
+    try changeEntries(isErasing: false) { (take) throws(SQLError) in
+      try runner.forEachRow(table) { (row, key) throws(SQLError) in try take(row, key, nil) }
+    }
   }
 
   /// Goes on to the newest snapshot; returns how many rows have gone or come.
@@ -52,19 +60,22 @@ final class GrowingIndex {
   }
 
   private func changeEntries(isErasing: Bool, of rows: (RowTaker) throws(SQLError) -> Void) throws(SQLError) {
-    let (builder, transaction) = (IndexBuilder(), runner.transaction)
-    func flush() throws(SQLError) {
-      if isErasing { return try builder.erase(transaction) }
-      try builder.write(transaction) { key, value in
-        unsafe writer.duplicate(index, key: key, value: value, transaction, &evaluator.context)
+    let (builders, transaction) = (indexes.map { _ in IndexBuilder(oneOf: indexes.count) }, runner.transaction)
+    func flush(_ place: Int) throws(SQLError) {
+      if isErasing { return try builders[place].erase(transaction) }
+      try builders[place].write(transaction) { key, value in
+        unsafe writer.duplicate(indexes[place].descriptor, key: key, value: value, transaction, &evaluator.context)
       }
     }
-    try rows { (row, key) throws(SQLError) in
+    try rows { (row, key, other) throws(SQLError) in
       evaluator.arena.reset()
-      unsafe try writer.index(index, row, rowKey: key, builder, &evaluator.context)
-      if builder.isFull { try flush() }
+      for (place, index) in indexes.enumerated() {
+        if let other, writer.areIdentical(row, other, index.sources) { continue }
+        unsafe try writer.index(index, row, rowKey: key, builders[place], &evaluator.context)
+      }
+      for place in builders.indices where builders[place].isFull { try flush(place) }
     }
-    try flush()
+    for place in builders.indices { try flush(place) }
   }
 
   /// Shows the rows that the other view lacks, or has otherwise, and returns how many.
@@ -73,33 +84,36 @@ final class GrowingIndex {
   private func forEachRow(of view: ReadView, notIn other: ReadView, among keys: [[UInt8]]?, _ take: RowTaker)
     throws(SQLError) -> Int
   {
-    let (transaction, row, arena) = (runner.transaction, ValueBuffer(table.columns.count), Arena())
+    let (transaction, arena) = (runner.transaction, Arena())
+    let (row, otherRow) = (ValueBuffer(table.columns.count), ValueBuffer(table.columns.count))
     let decoder = RowDecoder(table.layout, columns: Array(0..<row.count))
     var count = 0
     func read<T>(_ view: ReadView, _ body: () throws(TransactionError) -> T) throws(SQLError) -> T {
       try runner.session.checkInterrupt()
       return try sqlErrors { () throws(TransactionError) in try view.reading(body) }
     }
-    func stored(_ key: [UInt8], _ view: ReadView) throws(SQLError) -> [UInt8]? {
-      try read(view) { () throws(TransactionError) in try transaction.get(key) }
+    func stored(_ key: Bytes, _ view: ReadView) throws(SQLError) -> Bytes? {
+      try read(view) { () throws(TransactionError) in
+        unsafe try transaction.get(key.buffer).map { unsafe arena.copy(Bytes($0)) }
+      }
     }
-    func compare(_ key: [UInt8], _ bytes: [UInt8]?) throws(SQLError) {
-      guard let bytes, try stored(key, other) != bytes else { return }
-      arena.reset()
-      unsafe try decoder.decode(arena.copy(bytes), into: row.base)
-      try take(row, arena.copy(key))
+    func compare(_ key: Bytes, _ bytes: Bytes?) throws(SQLError) {
+      defer { arena.reset() }
+      guard let bytes, case let version = try stored(key, other), version?.equals(bytes) != true else { return }
+      unsafe try decoder.decode(bytes, into: row.base)
+      if let version { unsafe try decoder.decode(version, into: otherRow.base) }
+      try take(row, key, version == nil ? nil : otherRow)
       count += 1
     }
-    defer { withExtendedLifetime(arena) {} }
     if let keys {
-      for key in keys { try compare(key, try stored(key, view)) }
+      for key in keys { try Bytes.with(key) { (key) throws(SQLError) in try compare(key, try stored(key, view)) } }
       return count
     }
     let cursor = try read(view) { () throws(TransactionError) in
       try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow)
     }
     defer { cursor.close() }
-    while try read(view, cursor.next) { unsafe try compare(Array(cursor.key), Array(cursor.value)) }
+    while try read(view, cursor.next) { unsafe try compare(Bytes(cursor.key), Bytes(cursor.value)) }
     return count
   }
 }
