@@ -22,8 +22,11 @@ def transaction(*statements: str) -> str:
 
 SCRIPTS = {
     "a new child, then its parent is saved": transaction(
+        "INSERT INTO forum_post (tag) VALUES (:one)",
+        "UPDATE forum_tag SET name = 'tag-' || :one::int, uses = uses + 1 WHERE id = :one"),
+    "a new child, then a parent with a trigger": transaction(
         "INSERT INTO forum_post (thread) VALUES (:one)",
-        "UPDATE forum_thread SET slug = 'thread-' || :one::int, posts = posts + 1 WHERE id = :one"),
+        "UPDATE forum_thread SET posts = posts + 1 WHERE id = :one"),
     "a new child, then an upsert counts it": transaction(
         "INSERT INTO forum_post (tag) VALUES (:one)",
         "INSERT INTO forum_tag AS t (name) VALUES ('tag-' || :one::int) ON CONFLICT (name) DO UPDATE SET uses = t.uses + 1"),
