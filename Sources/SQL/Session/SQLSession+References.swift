@@ -175,7 +175,11 @@ extension SQLSession {
     case .noAction, .restrict:
       var found = try runReference(foreign.selectOne, old, foreign.parameterTypes)
       // Somebody may be deleting them.
-      if found > 0 { found = try runReference(foreign.lockOne, old, foreign.parameterTypes) }
+      if found > 0, try runReference(foreign.lockOne, old, foreign.parameterTypes) == 0 {
+        // A row that has got another primary key may have looked deleted (MovedKeys.swift).
+        try freshSnapshot()
+        found = try runReference(foreign.selectOne, old, foreign.parameterTypes)
+      }
       guard found == 0 else {
         throw SQLError(
           .foreignKeyViolation,
