@@ -7,7 +7,7 @@ internal import Values
 //   who changes rows          the table's record       waits for every definition of the table
 //   who only locks rows       the guard of its rows    waits for those that put its rows elsewhere, and for LOCK from EXCLUSIVE on
 //
-// Everybody takes the guard before the record, and who has the record needs no guard: so FOR UPDATE and UPDATE, in either order, get
+// The guard is waited for before the record is kept, and who has the record needs no guard: so FOR UPDATE and UPDATE, in either order, get
 // past a definition that waits for them.
 
 /// The keys by which a statement locks one table.
@@ -62,7 +62,15 @@ extension SQLSession {
   /// Waits for those who have locked rows of the tables, and keeps others from it.
   func keepOutRowLocks(of tables: [TableDescriptor], _ wait: WaitPolicy = .wait) throws(SQLError) {
     try sqlErrors { () throws(TransactionError) in
-      for table in tables { _ = try transaction?.lock(TableLock.rowGuard(of: table.id), .update, wait) }
+      guard let transaction else { return }
+      for table in tables {
+        // Writers are waited for without the guard, which they need if they go on to truncate.
+        let (mark, rowGuard) = (transaction.lockMark, TableLock.rowGuard(of: table.id))
+        _ = try transaction.lock(KeySpace.object(.table, table.id), .update, wait)
+        guard try transaction.lock(rowGuard, .update, .skipLocked) == .skipped else { continue }
+        transaction.unlock(since: mark)
+        _ = try transaction.lock(rowGuard, .update, wait)
+      }
     }
   }
 
