@@ -30,11 +30,11 @@ extension FunctionRegistry {
       Value(a[0].bytes.reduce(0) { $0 + $1.nonzeroBitCount })
     }
     infix("!~~", .bytea, .bytea, .bool, negator: "~~") { (a, _) throws(SQLError) in
-      Value(!(try LikeMatcher.matches(a[0].bytes, a[1].bytes)))
+      Value(!(try LikeMatcher.matches(a[0].bytes, a[1].bytes, isBinary: true)))
     }
     for (name, negated) in [("like", false), ("notlike", true)] {
       scalar(name, [.bytea, .bytea], .bool) { (a, _) throws(SQLError) in
-        Value(try LikeMatcher.matches(a[0].bytes, a[1].bytes) != negated)
+        Value(try LikeMatcher.matches(a[0].bytes, a[1].bytes, isBinary: true) != negated)
       }
     }
     // The order by bytes, whatever the collation: what indexes for LIKE are asked with.

@@ -39,9 +39,25 @@ enum LetterCase {
     var at = 0
     while at < text.count {
       try meter.spend(4)
-      at = append(text, at, to: &buffer)
+      guard at + 8 <= text.count, let word = applied(toASCII: text.load(at, as: UInt64.self)) else {
+        at = append(text, at, to: &buffer)
+        continue
+      }
+      buffer.append(little: word)
+      at += 8
     }
     return Value(buffer.copied(into: arena))
+  }
+
+  /// Eight bytes at once; nil unless all are ASCII.
+  @inline(__always)
+  private func applied(toASCII word: UInt64) -> UInt64? {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    guard word & (ones << 7) == 0 else { return nil }
+    let first = UInt64(self == .lower ? UInt8(ascii: "A") : UInt8(ascii: "a"))
+    // A byte's sum reaches its highest bit from the first letter on; the other sum from behind the last.
+    let letters = (word &+ ones &* (128 - first)) & ~(word &+ ones &* (128 - first - 26)) & (ones << 7)
+    return word ^ (letters >> 2)
   }
 
   /// The first letter of each word in capitals, the others small.

@@ -10,7 +10,10 @@ enum LikeMatcher {
   }
 
   /// Whether `text` matches; letters of ASCII and, for ILIKE, the caller folds both sides first.
-  static func matches(_ text: Bytes, _ pattern: Bytes) throws(SQLError) -> Bool {
+  ///
+  /// - Parameter isBinary: each byte is a character.
+  static func matches(_ text: Bytes, _ pattern: Bytes, isBinary: Bool = false) throws(SQLError) -> Bool {
+    func width(at place: Int) -> Int { isBinary ? 1 : min(TextScan.characterLength(text[place]), text.count - place) }
     var t = 0
     var p = 0
     // Where to resume after the last %: the pattern behind it and the text it has swallowed up to.
@@ -29,20 +32,20 @@ enum LikeMatcher {
         }
         if t < text.count {
           if byte == UInt8(ascii: "_") {
-            t += min(TextScan.characterLength(text[t]), text.count - t)
+            t += width(at: t)
             p += 1
             continue
           }
           var wanted = byte
-          var width = 1
+          var written = 1
           if byte == UInt8(ascii: "\\") {
             guard p + 1 < pattern.count else { throw badEscape() }
             wanted = pattern[p + 1]
-            width = 2
+            written = 2
           }
           if text[t] == wanted {
             t += 1
-            p += width
+            p += written
             continue
           }
         }
@@ -51,10 +54,24 @@ enum LikeMatcher {
       }
       guard resumePattern >= 0, resumeText < text.count else { return false }
       try meter.spend(t - resumeText + 1)
-      resumeText += min(TextScan.characterLength(text[resumeText]), text.count - resumeText)
+      guard
+        let next = text.firstIndex(of: literal(pattern, at: resumePattern), from: resumeText + width(at: resumeText))
+      else { return false }
+      try meter.spend((next - resumeText) >> 3)
+      resumeText = next
       t = resumeText
       p = resumePattern
     }
+  }
+
+  /// The first bytes that a text must have where the pattern matches from `start` on. In UTF-8 they are found only where a
+  /// character begins.
+  private static func literal(_ pattern: Bytes, at start: Int) -> Bytes {
+    var end = start
+    while end < min(pattern.count, start + 16), pattern[end] != UInt8(ascii: "%"), pattern[end] != UInt8(ascii: "_"),
+      pattern[end] != UInt8(ascii: "\\")
+    { end += 1 }
+    return pattern[start..<end]
   }
 
   /// like_escape(pattern, escape): the pattern with `\` as its escape.
@@ -126,7 +143,7 @@ extension FunctionRegistry {
       }
     }
     infix("~~", .bytea, .bytea, .bool) { (a, c) throws(SQLError) in
-      Value(try LikeMatcher.matches(a[0].bytes, a[1].bytes))
+      Value(try LikeMatcher.matches(a[0].bytes, a[1].bytes, isBinary: true))
     }
     scalar("like_escape", [.text, .text], .text) { (a, c) throws(SQLError) in
       Value(try LikeMatcher.normalised(a[0].bytes, escape: a[1].bytes, c.arena))

@@ -84,14 +84,32 @@ internal import Glibc
     while at + needle.count <= count, let candidate = firstIndex(of: first, from: at) {
       guard candidate + needle.count <= count else { return nil }
       if unsafe memcmp(pointer + candidate, needle.pointer, needle.count) == 0 { return candidate }
-      at = candidate + 1
+      at = skipping(to: needle, from: candidate + 1)
       patience -= needle.count
       if patience < 0 { return firstIndex(of: needle, steadilyFrom: at) }
     }
     return nil
   }
 
-  /// The same in time that grows with the lengths, not with their product: Knuth, Morris and Pratt's.
+  /// A place before which `needle` is not. Where its first byte is a frequent one, memchr stops all the time: here eight places
+  /// at once are tried by the first byte and the last, for a while.
+  private func skipping(to needle: Bytes, from: Int) -> Int {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let reach = needle.count - 1
+    let (first, last) = (UInt64(needle[0]) &* ones, UInt64(needle[reach]) &* ones)
+    let end = Swift.min(count - reach - 7, from + 1024)
+    var at = from
+    while at < end {
+      let differing = (load(at, as: UInt64.self) ^ first) | (load(at &+ reach, as: UInt64.self) ^ last)
+      // The lowest of these bits is that of the first byte which is zero.
+      let equal = (differing &- ones) & ~differing & (ones << 7)
+      if equal != 0 { return at &+ equal.trailingZeroBitCount >> 3 }
+      at &+= 8
+    }
+    return at
+  }
+
+  /// `firstIndex` in time that grows with the lengths, not with their product: Knuth, Morris and Pratt's.
   private func firstIndex(of needle: Bytes, steadilyFrom from: Int) -> Int? {
     // For each prefix of the needle the longest proper one that it ends with.
     var borders = [Int32](repeating: 0, count: needle.count)
