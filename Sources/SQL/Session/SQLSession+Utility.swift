@@ -154,7 +154,11 @@ extension SQLSession {
 
   /// Also those of applications' own: who shares connections passes them on like this.
   private func resetAll(except kept: String? = nil) throws(SQLError) {
-    for definition in Settings.definitions where !definition.isFixed && definition.name != kept {
+    // Pools do this whenever a connection comes back, and few of the hundreds were ever set. In a function a reset that changes
+    // nothing counts, too: it outlasts the function's own settings.
+    let names = routines.depth > 0 ? Array(Settings.byName.keys) : settings.changedNames + localSettings.keys
+    for name in Set(names + ["role", "synod.session_token"]).sorted() {
+      guard let definition = Settings.byName[name], !definition.isFixed, definition.name != kept else { continue }
       try change(definition.name, to: nil, local: false)
     }
     for name in settings.ownNames { try change(name, to: nil, local: false) }

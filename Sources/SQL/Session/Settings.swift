@@ -492,6 +492,8 @@ struct Settings: Sendable {
     return changed
   }
   private func isOwn(_ name: String) -> Bool { values[name] != nil && Settings.byName[name] == nil }
+  /// Those that RESET would change.
+  var changedNames: [String] { values.compactMap { Self.isSame($1, initial[$0] ?? Self.defaults[$0]) ? nil : $0 } }
   /// The settings of applications' own that the session has.
   var ownNames: [String] { values.keys.filter(isOwn) }
   func initialValue(_ name: String) -> String? {
