@@ -17,6 +17,12 @@
   @inlinable
   package mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 
+  /// By pieces: element by element takes minutes for a table where nothing is optimized.
+  package mutating func append(zeros count: Int) {
+    for left in stride(from: count, to: 0, by: -Self.zeros.count) { bytes.append(contentsOf: Self.zeros.prefix(left)) }
+  }
+  private static let zeros = [UInt8](repeating: 0, count: 4096)
+
   @inlinable
   package mutating func append(_ byte: UInt8) { bytes.append(byte) }
 

@@ -1,4 +1,5 @@
 internal import Encoding
+internal import SQL
 internal import Storage
 
 /// How a database is opened. The defaults suit an application with a few hundred MiB to spare.
@@ -33,6 +34,7 @@ public struct DatabaseOptions: Sendable {
     var options = EngineOptions()
     options.blockCacheSizeBytes = blockCacheSizeBytes
     options.memtableSizeBytes = memtableSizeBytes
+    options.tables.abridger = KeySpace.abridger
     options.flushFillsCache = true
     // `HistoryKeeper` lets it go on.
     if historyNanoseconds > 0 { options.garbageFloor = .zero }

@@ -42,6 +42,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   var metadata: [UInt8] = []
   /// See MovedKeys.swift.
   var moves: [KeyMove] = []
+  /// How often `follow` may have missed a move.
+  package internal(set) var lostTrackCount = 0
   /// See StampedWrites.swift.
   var stamped: StampedWrites?
   /// What it has written beyond its memory (Staging/StagedWrites.swift).
@@ -188,28 +190,46 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   // MARK: Reading
 
   /// The value of `key`: own writes, else the snapshot's; nil when absent. Valid until the next call on this transaction.
-  package func get(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
+  ///
+  /// - Parameter abridged: a long value may come in its short form, see `getWhole`.
+  package func get(_ key: UnsafeRawBufferPointer, abridged: Bool = false) throws(TransactionError)
+    -> UnsafeRawBufferPointer?
+  {
     try checkActive()
     switch unsafe try own(key, asOf: view) {
-    case .nothing: return unsafe try getFromSnapshot(key)
+    case .nothing: return unsafe try getFromSnapshot(key, abridged: abridged)
     case .deleted: return nil
     case .value(let value): return unsafe value
     }
   }
 
+  /// The value that a cursor, or else `get`, has given abridged: the snapshot's, whatever the transaction has written since. Valid
+  /// until the next call on this transaction.
+  package func getWhole(
+    _ key: UnsafeRawBufferPointer, of cursor: TransactionCursor?
+  ) throws(TransactionError) -> UnsafeRawBufferPointer? {
+    try checkActive()
+    let snapshot = if let cursor { cursor.snapshot } else { try currentSnapshot() }
+    do throws(StorageError) { return unsafe try manager.get(key, at: snapshot, &pin) } catch {
+      return unsafe try getAgain(key, at: snapshot, after: error)
+    }
+  }
+
   /// Searches the snapshot for keys that are likely to be read next. None counts as read before it is.
-  package func lookUp(_ lookups: Lookups) throws(TransactionError) {
+  package func lookUp(_ lookups: Lookups, abridged: Bool = false) throws(TransactionError) {
     try checkActive()
     let snapshot = try currentSnapshot()
-    unsafe manager.unretainedEngine.withUncounted { $0.lookUp(lookups, at: snapshot) }
+    unsafe manager.unretainedEngine.withUncounted { $0.lookUp(lookups, at: snapshot, abridged: abridged) }
   }
 
   /// `get` for one of the keys that were looked up.
-  package func get(_ place: Int, of lookups: Lookups) throws(TransactionError) -> UnsafeRawBufferPointer? {
+  package func get(_ place: Int, of lookups: Lookups, abridged: Bool = false) throws(TransactionError)
+    -> UnsafeRawBufferPointer?
+  {
     let key = unsafe lookups.key(place)
     guard state == .active, lookups.hasAnswer(place, at: try currentSnapshot()),
       case .nothing = unsafe try own(key, asOf: view)
-    else { return unsafe try get(key) }
+    else { return unsafe try get(key, abridged: abridged) }
     let value = unsafe lookups.value(place)
     unsafe noteRead(key, isThere: value != nil)
     return unsafe value
@@ -349,10 +369,13 @@ package final class Transaction: LockOwner, @unchecked Sendable {
 
   /// The snapshot's value of a key that the transaction itself says nothing about.
   @inline(__always)
-  private func getFromSnapshot(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
+  private func getFromSnapshot(_ key: UnsafeRawBufferPointer, abridged: Bool) throws(TransactionError)
+    -> UnsafeRawBufferPointer?
+  {
     let snapshot = try currentSnapshot()
     let value: UnsafeRawBufferPointer?
-    do throws(StorageError) { unsafe value = unsafe try manager.get(key, at: snapshot, &pin) } catch {
+    do throws(StorageError) { unsafe value = unsafe try manager.get(key, at: snapshot, abridged: abridged, &pin) } catch
+    {
       unsafe value = unsafe try getAgain(key, at: snapshot, after: error)
     }
     unsafe noteRead(key, isThere: value != nil)
@@ -377,7 +400,9 @@ package final class Transaction: LockOwner, @unchecked Sendable {
 
   /// The value of `key`: own writes, else the newest committed. For checks after `lock` has been granted. From repeatable
   /// read on a granted lock implies that the newest is the snapshot's, and the snapshot is what is read.
-  package func getLatest(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
+  package func getLatest(_ key: UnsafeRawBufferPointer, abridged: Bool = false) throws(TransactionError)
+    -> UnsafeRawBufferPointer?
+  {
     try checkActive()
     switch unsafe try own(key) {
     case .nothing: break
@@ -385,18 +410,23 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     case .value(let value): return unsafe value
     }
     if unsafe remembersReads && isolation == .repeatableRead { unsafe noteNewestRead(key) }
-    return unsafe try getNewest(key)
+    return unsafe try getNewest(key, abridged: abridged)
   }
 
   /// The newest committed value of a key that the transaction itself says nothing about.
-  func getNewest(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
-    isolation == .serializable ? unsafe try getFromSnapshot(key) : unsafe try getCommitted(key)
+  func getNewest(_ key: UnsafeRawBufferPointer, abridged: Bool = false) throws(TransactionError)
+    -> UnsafeRawBufferPointer?
+  {
+    isolation == .serializable
+      ? unsafe try getFromSnapshot(key, abridged: abridged) : unsafe try getCommitted(key, abridged: abridged)
   }
 
-  private func getCommitted(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
+  private func getCommitted(_ key: UnsafeRawBufferPointer, abridged: Bool = false) throws(TransactionError)
+    -> UnsafeRawBufferPointer?
+  {
     if let hold = unsafe hold, hold.version == newestReadable {
       do throws(StorageError) {
-        return unsafe try manager.get(key, at: hold.version, &pin)
+        return unsafe try manager.get(key, at: hold.version, abridged: abridged, &pin)
       } catch { return unsafe try getAgain(key, at: hold.version, after: error) }
     }
     // A hold of its own for the moment: the newest snapshot is never collected while it is the newest, but it may not be
@@ -404,7 +434,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     let latest = retainNewest()
     defer { manager.release(latest) }
     do throws(StorageError) {
-      return unsafe try manager.get(key, at: latest.version, &pin)
+      return unsafe try manager.get(key, at: latest.version, abridged: abridged, &pin)
     } catch { return unsafe try getAgain(key, at: latest.version, after: error) }
   }
 
@@ -472,11 +502,13 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   ///
   /// - Parameter isRemembered: false where nothing that the transaction does depends on what is seen: for guesses.
   package func cursor(
-    _ range: KeyRange, reverse: Bool = false, isRemembered: Bool = true, cacheUse: CacheUse = .fill
+    _ range: KeyRange, reverse: Bool = false, isRemembered: Bool = true, cacheUse: CacheUse = .fill,
+    abridged: AbridgedReading? = nil
   ) throws(TransactionError) -> TransactionCursor {
     try checkActive()
     _ = try currentSnapshot()
-    return try TransactionCursor(self, range, isReverse: reverse, isRemembered: isRemembered, cacheUse: cacheUse)
+    return try TransactionCursor(
+      self, range, isReverse: reverse, isRemembered: isRemembered, cacheUse: cacheUse, abridged: abridged)
   }
 
   /// See `Engine.pieces`. Nil where the transaction has written to the range, which no cut would show, or the cuts cannot be read.

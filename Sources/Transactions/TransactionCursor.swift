@@ -51,7 +51,8 @@ package final class TransactionCursor {
   private var passedFrom: [UInt8]?
 
   init(
-    _ transaction: Transaction, _ range: KeyRange, isReverse: Bool, isRemembered: Bool, cacheUse: CacheUse
+    _ transaction: Transaction, _ range: KeyRange, isReverse: Bool, isRemembered: Bool, cacheUse: CacheUse,
+    abridged: AbridgedReading?
   ) throws(TransactionError) {
     self.transaction = transaction
     self.range = range
@@ -62,7 +63,7 @@ package final class TransactionCursor {
     } catch { throw .storage(error) }
     do throws(StorageError) {
       engineCursor = try transaction.manager.engine.makeCursor(
-        range, at: hold.version, direction: isReverse ? .reverse : .forward, cacheUse: cacheUse)
+        range, at: hold.version, direction: isReverse ? .reverse : .forward, cacheUse: cacheUse, abridged: abridged)
     } catch {
       transaction.manager.release(hold)
       throw .storage(error)
@@ -81,6 +82,8 @@ package final class TransactionCursor {
   }
 
   deinit { close() }
+
+  var snapshot: Version { hold.version }
 
   /// Valid after `next()` returned true, until the next call of it.
   package var key: UnsafeRawBufferPointer {

@@ -9,10 +9,10 @@ extension TransactionManager {
   /// `Engine.get`.
   @inline(__always)
   func get(
-    _ key: UnsafeRawBufferPointer, at snapshot: Version, _ pin: inout ReadPin
+    _ key: UnsafeRawBufferPointer, at snapshot: Version, abridged: Bool = false, _ pin: inout ReadPin
   ) throws(StorageError) -> UnsafeRawBufferPointer? {
     unsafe try unretainedEngine.withUncounted { (engine) throws(StorageError) in
-      unsafe try engine.get(key, at: snapshot, &pin)
+      unsafe try engine.get(key, at: snapshot, abridged: abridged, &pin)
     }
   }
 

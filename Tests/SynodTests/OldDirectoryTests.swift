@@ -123,6 +123,26 @@ import Testing
     try database.close()
   }
 
+  /// A table of format 1, by the build of commit 7c80d18: `SELECT g AS id, repeat(md5(g::text), 200) AS body, 'title ' || g AS title
+  /// FROM generate_series(1, 50) g`, as `article`.
+  @Test func longRowsAreAbridgedWhenTheirTablesAreMerged() async throws {
+    let directory = try await unpack("7c80d18-long-rows.tgz")
+    func formats() throws -> [UInt8] {
+      try FileManager.default.contentsOfDirectory(atPath: directory.path + "/tables").compactMap {
+        FileManager.default.contents(atPath: directory.path + "/tables/" + $0)?.suffix(120).first
+      }
+    }
+    let question = "SELECT count(*) FROM article WHERE title = 'title ' || id AND body = repeat(md5(id::text), 200)"
+    for format in [1, 2] as [UInt8] {
+      #expect(try formats().max() == format)
+      let database = try Database.open(at: directory.path)
+      #expect(try answers(database, [question]) == "count\n50\n")
+      try database.execute("INSERT INTO article VALUES (0, '', '')")
+      try database.compact()
+      try database.close()
+    }
+  }
+
   @Test func opensWholeAndGoesOn() async throws {
     let directory = try await unpack("a39c3d6.tgz")
     let expected = try String(contentsOf: Self.data.appendingPathComponent("a39c3d6.txt"), encoding: .utf8)

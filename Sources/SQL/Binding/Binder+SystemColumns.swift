@@ -20,6 +20,12 @@ extension RowIdentity {
     }
   }
 
+  /// The `ctid` of the row whose key is in a slot.
+  static func expression(key: FrameSlot, of table: TableDescriptor) -> TypedExpression {
+    TypedExpression(
+      .call(identities[table.primaryIndex == nil ? 1 : 0], [.column(key, SQLType(.bytea))]), SQLType(.tid))
+  }
+
   /// Whether the expression is a `ctid`.
   static func isIdentity(_ expression: TypedExpression) -> Bool {
     guard case .call(let function, _) = expression.node else { return false }

@@ -51,6 +51,11 @@ package enum KeySpace {
   package static let statistics: UInt8 = 5
   static let advisory: UInt8 = 6
 
+  /// For the engine's tables: long rows are kept once more without their long columns (LongRows.swift).
+  package static let abridger = unsafe Abridger(leastSizeBytes: AbridgedRow.leastSizeBytes) { key, value in
+    unsafe key.first == relation ? AbridgedRow.make(of: Bytes(value), key: Bytes(key)) : nil
+  }
+
   /// The marks of what sessions have for themselves (TemporaryObjects.swift).
   static let temporaryStorages = KeyRange(lower: [10], upper: [11])
   static func temporary(_ storage: ObjectID) -> [UInt8] { [10] + bigEndian(storage.rawValue) }

@@ -55,7 +55,9 @@ final class ItemScanSource: TableSource {
       nextRow += 1
       arena.reset()
       try tick()
-      let row = unsafe try ahead.row(key, at: place, before: found.count, transaction) { other, _ in found[other] }
+      let row = unsafe try ahead.row(key, at: place, before: found.count, transaction, abridged) { other, _ in
+        found[other]
+      }
       guard row != nil else { throw IndexEntry.missingRow(plan) }
       if try accept(fetched: row, under: key) { return true }
     }

@@ -14,6 +14,7 @@ final class NeighbourRows {
   private static let worth = 4
 
   private let table: KeyRange
+  private let abridged: AbridgedReading
   private let rows = RowBatch()
   private var cursor: TransactionCursor?
   private var isReverse = false
@@ -28,7 +29,9 @@ final class NeighbourRows {
   /// The key that was asked for before a trial, which tells its direction.
   private var before: [UInt8] = []
 
-  init(_ storage: ObjectID) { table = KeySpace.range(storage) }
+  init(_ storage: ObjectID, _ abridged: AbridgedReading) {
+    (table, self.abridged) = (KeySpace.range(storage), abridged)
+  }
 
   /// The row of a key, until the next call; nil where it must be searched for.
   func row(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bytes? {
@@ -56,7 +59,7 @@ final class NeighbourRows {
     let range =
       isReverse ? KeyRange(lower: table.lower, upper: key.array + [0]) : KeyRange(lower: key.array, upper: table.upper)
     cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(range, reverse: isReverse, isRemembered: false)
+      try transaction.cursor(range, reverse: isReverse, isRemembered: false, abridged: abridged)
     }
     cursor?.becomeImpatient()
     (position, credit, hits) = (0, 4 * Self.worth, 0)

@@ -27,27 +27,31 @@ struct RowsAhead {
   ///   - other: any key of the list, in the arena unless it lasts as long as the list.
   @inline(__always)
   mutating func row(
-    _ key: Bytes, at place: Int, before end: Int, _ transaction: Transaction,
+    _ key: Bytes, at place: Int, before end: Int, _ transaction: Transaction, _ abridged: AbridgedReading,
     other: (Int, Arena) throws(SQLError) -> Bytes
   ) throws(SQLError) -> Bytes? {
     defer { count &+= 1 }
     if !places.contains(place) {
       let end = min(end, place &+ reach)
       guard end &- place >= Self.leastKeys else {
-        return unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(key.buffer) }
-          .map { unsafe Bytes($0) }
+        return unsafe try sqlErrors { () throws(TransactionError) in
+          unsafe try transaction.get(key.buffer, abridged: abridged.isOn)
+        }
+        .map { unsafe Bytes($0) }
       }
-      try lookUp(place..<end, transaction, other)
+      try lookUp(place..<end, transaction, abridged: abridged.isOn, other)
     }
     // There are places only behind `lookUp`.
     let (lookups, index) = (unsafe sought.unsafelyUnwrapped.lookups, place &- places.lowerBound)
     assert(unsafe Bytes(lookups.key(index)).equals(key), "the list has changed without `forgetList`")
-    return unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(index, of: lookups) }
-      .map { unsafe Bytes($0) }
+    return unsafe try sqlErrors { () throws(TransactionError) in
+      unsafe try transaction.get(index, of: lookups, abridged: abridged.isOn)
+    }
+    .map { unsafe Bytes($0) }
   }
 
   private mutating func lookUp(
-    _ places: Range<Int>, _ transaction: Transaction, _ key: (Int, Arena) throws(SQLError) -> Bytes
+    _ places: Range<Int>, _ transaction: Transaction, abridged: Bool, _ key: (Int, Arena) throws(SQLError) -> Bytes
   ) throws(SQLError) {
     let (lookups, keys) = sought ?? (Lookups(), Arena(initialBytes: 512))
     sought = (lookups, keys)
@@ -55,7 +59,7 @@ struct RowsAhead {
     lookups.removeAll()
     keys.reset()
     for place in places { unsafe lookups.add(try key(place, keys).buffer) }
-    try sqlErrors { () throws(TransactionError) in try transaction.lookUp(lookups) }
+    try sqlErrors { () throws(TransactionError) in try transaction.lookUp(lookups, abridged: abridged) }
     self.places = places
   }
 

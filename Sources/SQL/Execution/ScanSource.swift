@@ -27,6 +27,11 @@ class TableSource: EvaluatingSource {
   final let bounds: KeyBounds
   private let asOf: CompiledExpression?
   @exclusivity(unchecked) final var transaction: Transaction
+  /// What it asks the store for: see LongRows.swift.
+  final let abridged: AbridgedReading
+  fileprivate final var longRows: LongRows?
+  /// The cursor that rows come from, if they are not fetched by their keys.
+  var rowCursor: TransactionCursor? { nil }
 
   init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
     self.plan = plan
@@ -45,6 +50,13 @@ class TableSource: EvaluatingSource {
     otherDecoder = RowDecoder(layout, columns: otherPlaces)
     bounds = try KeyBounds(plan.path, storage: plan.path.index?.storage ?? plan.scan.table.storage)
     asOf = try plan.scan.asOf.map { (e) throws(SQLError) in try CompiledExpression(e) }
+    // Some rows, or some columns, may be of no use.
+    let maySpare =
+      round != nil
+      || plan.scan.table.columns.contains {
+        $0.type.storage == .variable && !plan.needed.contains(plan.scan.base + $0.place)
+      }
+    abridged = AbridgedReading(isOn: maySpare && !plan.path.fetchesLongColumns)
     unsafe self.transaction = transaction
     super.init(state)
   }
@@ -82,6 +94,31 @@ class TableSource: EvaluatingSource {
   /// Decodes the row and tests the filter, unless it `isCertain` to hold.
   @inline(__always)
   final func accept(_ row: Bytes, isCertain: Bool = false) throws(SQLError) -> Bool {
+    if row.count >= AbridgedRow.leastSizeBytes || AbridgedRow.isAbridged(row) {
+      return try accept(long: row, isCertain: isCertain)
+    }
+    return try accept(whole: row, isCertain: isCertain)
+  }
+
+  @inline(never)
+  private final func accept(long row: Bytes, isCertain: Bool) throws(SQLError) -> Bool {
+    guard AbridgedRow.isAbridged(row) else {
+      let hasPassed = try accept(whole: row, isCertain: isCertain)
+      if !abridged.isOn { longRows?.noteWhole(hasPassed: hasPassed, self) }
+      return hasPassed
+    }
+    let known = if let longRows { longRows } else { try LongRows(plan) }
+    longRows = known
+    return try known.accept(row, isCertain: isCertain, self)
+  }
+
+  /// `accept` for the row that has come abridged.
+  final func acceptWhole(under key: Bytes, isCertain: Bool) throws(SQLError) -> Bool {
+    unsafe try accept(whole: arena.copy(transaction.wholeRow(key, of: rowCursor)), isCertain: isCertain)
+  }
+
+  @inline(__always)
+  private final func accept(whole row: Bytes, isCertain: Bool) throws(SQLError) -> Bool {
     if let filter {
       unsafe try filterDecoder.decode(row, into: frame.base + base)
       if !isCertain, unsafe try !filter.holds(frame, &context) { return false }
@@ -93,7 +130,7 @@ class TableSource: EvaluatingSource {
   /// `accept` for a row that was fetched by its key: what it lends is copied.
   @inline(__always)
   final func accept(fetched row: Bytes) throws(SQLError) -> Bool {
-    if filterFetches { return try accept(arena.copy(row)) }
+    if filterFetches || AbridgedRow.isAbridged(row) { return try accept(arena.copy(row)) }
     guard try accept(row) else { return false }
     for place in filterPlaces { frame[base &+ place] = frame[base &+ place].copied(into: arena) }
     for place in otherPlaces { frame[base &+ place] = frame[base &+ place].copied(into: arena) }
@@ -103,7 +140,9 @@ class TableSource: EvaluatingSource {
   /// Reads the row of a key; false if there is none, or the filter does not let it pass.
   @inline(__always)
   final func fetch(_ key: Bytes) throws(SQLError) -> Bool {
-    let row = unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(key.buffer) }
+    let row = unsafe try sqlErrors { () throws(TransactionError) in
+      unsafe try transaction.get(key.buffer, abridged: abridged.isOn)
+    }
     return unsafe try accept(fetched: row.map { unsafe Bytes($0) }, under: key)
   }
 
@@ -124,7 +163,8 @@ struct ScanCursor {
 
   /// All its ranges are read in one direction, and all or none are remembered.
   mutating func open(
-    _ range: KeyRange, _ transaction: Transaction, reverse: Bool, isRemembered: Bool = true
+    _ range: KeyRange, _ transaction: Transaction, reverse: Bool, isRemembered: Bool = true,
+    abridged: AbridgedReading? = nil
   ) throws(TransactionError) -> TransactionCursor {
     if let kept = idle, try kept.move(to: range) {
       current = kept
@@ -133,7 +173,7 @@ struct ScanCursor {
     }
     idle?.close()
     idle = nil
-    let cursor = try transaction.cursor(range, reverse: reverse, isRemembered: isRemembered)
+    let cursor = try transaction.cursor(range, reverse: reverse, isRemembered: isRemembered, abridged: abridged)
     current = cursor
     return cursor
   }
@@ -204,7 +244,7 @@ final class KeyListSource: TableSource {
       arena.reset()
       try tick()
       let key = Bytes.with(keys[position - 1], arena.copy)
-      let row = unsafe try ahead.row(key, at: position - 1, before: keys.count, transaction) {
+      let row = unsafe try ahead.row(key, at: position - 1, before: keys.count, transaction, abridged) {
         Bytes.with(keys[$0], $1.copy)
       }
       if try accept(fetched: row, under: key) { return true }
@@ -290,6 +330,7 @@ final class TableScanSource: TableSource {
     }
   }
 
+  override var rowCursor: TransactionCursor? { cursor.current }
   override var isCountable: Bool { filter == nil }
 
   override func countRows() throws(SQLError) -> Int {
@@ -320,6 +361,7 @@ final class TableScanSource: TableSource {
       if isSifted {
         passedPosition = 0
         passedCount = unsafe sieve.sift(rows.allValues, context)
+        if passedCount < count { longRows?.noteSpared(count - passedCount, self) }
         try tick(Int32(count - passedCount))
       }
       if count > 0 { return true }
@@ -345,7 +387,7 @@ final class TableScanSource: TableSource {
     let range = ranges[nextRange]
     nextRange += 1
     try sqlErrors { () throws(TransactionError) in
-      _ = unsafe try cursor.open(range, transaction, reverse: plan.path.reverse)
+      _ = unsafe try cursor.open(range, transaction, reverse: plan.path.reverse, abridged: abridged)
     }
     unsafe isRemembering = cursor.current!.isRemembering
     return true
@@ -463,12 +505,12 @@ final class IndexScanSource: TableSource {
   private func readRow(_ place: Int, isRemembered: Bool) throws(SQLError) -> Bool {
     fetchCount += 1
     if fetchCount > NeighbourRows.leastRows, !isRemembered {
-      if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage) }
+      if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
       if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
     }
     // A filter on entries is not tried ahead, since it may fail: it is expected to go on as it has.
     let end = unsafe entryFilter == nil ? rowCount : min(rowCount, place &+ passedInARow / 2)
-    let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, transaction) {
+    let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, transaction, abridged) {
       (other, keys) throws(SQLError) in
       unsafe try IndexEntry.rowKey(
         Bytes(rows.value(other)), key: Bytes(rows.key(other)), table: plan.scan.table.storage, in: keys)

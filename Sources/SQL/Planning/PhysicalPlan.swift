@@ -118,6 +118,8 @@ package struct ScanPlan: Sendable {
   /// Places of the columns to decode, those of the filter first.
   package var filterPlaces: [Int]
   package var otherPlaces: [Int]
+  /// The slots that are read once a row has passed.
+  var needed: SlotSet
 }
 
 package struct SystemScan: Sendable {

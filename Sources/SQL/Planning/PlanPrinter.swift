@@ -273,6 +273,9 @@ struct PlanPrinter {
       if let condition = TypedExpression.conjunction(plan.path.conditions) {
         detail(depth, plan.path.identities == nil ? "Index Cond" : "TID Cond", printer.condition(condition))
       }
+      if plan.path.fetchesLongColumns {
+        detail(depth, "Long Columns", plan.otherPlaces.map { plan.scan.table.columns[$0].name }.joined(separator: ", "))
+      }
       if let nearest = plan.path.nearest { detail(depth, "Order By", printer.condition(nearest.distance)) }
       if let filter = plan.entryFilter { detail(depth, "Index Filter", printer.condition(filter)) }
       if let filter = plan.filter { detail(depth, "Filter", printer.condition(filter)) }

@@ -65,8 +65,11 @@ extension Planner {
     }
     let rows = min(child.rows, expected ?? child.rows)
     let fraction = child.rows > 0 ? rows / child.rows : 1
+    let skipped =
+      if case .int(let skip)? = offset?.constantValue, count?.constantValue != nil { Double(max(skip, 0)) } else { 0.0 }
     return PlanNode(
-      .limit(child, count: count, offset: offset, withTies: ties), rows: rows, startup: child.startup,
+      .limit(child, count: count, offset: offset, withTies: ties), rows: max(min(rows, 1), rows - skipped),
+      startup: child.startup,
       cost: child.startup + (child.cost - child.startup) * fraction, order: child.order)
   }
 
@@ -89,7 +92,7 @@ extension Planner {
     let rows = max(0, limit - Double(skipped))
     return PlanNode(
       .limit(scan, count: count, offset: offset, withTies: nil), rows: rows, startup: passing,
-      cost: passing + rows * Cost.fetch, order: entries.order)
+      cost: passing + rows * (Cost.fetch + longCost(found.scan, needed)), order: entries.order)
   }
 
   // MARK: Grouping

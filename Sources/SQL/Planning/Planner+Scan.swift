@@ -121,7 +121,8 @@ extension Planner {
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
     chosen.path.reverse = best!.reverse
     return PlanNode(
-      .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting, cost: chosen.cost,
+      .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting,
+      cost: chosen.cost + resulting * longCost(scan, needed),
       order: wanted.isEmpty ? order(of: scan, chosen.path, wanted: []) : best!.order)
   }
 
@@ -162,7 +163,7 @@ extension Planner {
     return ScanPlan(
       scan: scan, path: path, entryFilter: TypedExpression.conjunction(early),
       filter: TypedExpression.conjunction(late), filterPlaces: places(tested, scan),
-      otherPlaces: places(needed.subtracting(tested), scan))
+      otherPlaces: places(needed.subtracting(tested), scan), needed: needed)
   }
 
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
@@ -175,7 +176,7 @@ extension Planner {
       && isCovered([], condition, index, scan)
   }
 
-  private func places(_ slots: SlotSet, _ scan: TableScan) -> [Int] {
+  func places(_ slots: SlotSet, _ scan: TableScan) -> [Int] {
     guard !slots.isEmpty else { return [] }
     var places = scan.table.livePlaces
     places.removeAll { !slots.contains(scan.base + $0) }
@@ -216,12 +217,14 @@ extension Planner {
     let fetched = early.isEmpty ? 1 : min(1, self.fraction(early, of: scan) + Cost.indexRow / Cost.fetch)
     // A partial index is a part of the table, however few rows it has today: it never wins against a row's key.
     let hasBounds = path.hasBounds || index?.predicate != nil
+    // A long row takes longer to decode, and in memory it lies far from the next.
+    let rowCost = hasLongColumns ? 1 + (known(table)?.sample.abridgedFraction ?? 0) : 1
     func cost(_ total: Double, _ fraction: Double) -> Double {
       var matched = total * fraction
       if path.isPoint { matched = 1 }
       var cost =
         hasBounds ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
-      cost += matched * (index == nil ? 1 : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
+      cost += matched * (index == nil ? rowCost : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
       cost += matched * Cost.test * Double(rest.count)
       return cost
     }

@@ -38,6 +38,9 @@ final class Planner {
   /// What the parameters are, where the plan is for one execution.
   let values: ParameterValues?
   var comparesParameters = false
+  /// Whether a table that was asked for has any, and whether a plan is being made that fetches them late.
+  private(set) var hasLongColumns = false
+  var isPuttingOff = false
   var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
@@ -67,6 +70,8 @@ final class Planner {
     static let leastRows = 1000.0
     /// A row that an index names.
     static let fetch = 20.0
+    /// Of a column that abridged rows lack.
+    static let longByte = 0.01
     static let indexRow = 1.8
     static let test = 0.3
     static let hashBuild = 3.5
@@ -81,6 +86,7 @@ final class Planner {
     if let known = found[table.storage] { return known }
     let known = statistics.find(table.storage)
     found[table.storage] = known
+    if known?.sample.hasAbridged == true { hasLongColumns = true }
     return known
   }
 
@@ -126,7 +132,11 @@ final class Planner {
   // MARK: Statements
 
   func plan(_ query: BoundQuery) -> PlannedStatement {
-    let root = plan(query.plan, needed: slots(query.columns.map(\.expression)))
+    let needed = slots(query.columns.map(\.expression))
+    let root =
+      if case .limit = query.plan { plan(query.plan, needed: needed) } else {
+        withLongColumns(of: query.plan, needed: needed) { plan(query.plan, needed: $0) }
+      }
     var columns = query.columns
     for index in columns.indices { columns[index].expression = folded(columns[index].expression, for: root.rows) }
     return finish(.query(root), columns)
@@ -296,7 +306,10 @@ final class Planner {
       return distinct(input, keys, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .sort(let input, let keys): return sort(input, keys, needed: needed, filters: filters, limit: limit)
     case .limit(let input, let count, let offset, let ties):
-      return filtered(self.limit(input, count, offset, ties, needed: needed.union(slots(filters))), filters)
+      let first = withLongColumns(of: node, needed: needed.union(slots(filters))) {
+        self.limit(input, count, offset, ties, needed: $0)
+      }
+      return filtered(first, filters)
     case .lock(let lock):
       tablesOfLocks += lock.targets.map(\.table.id).filter { !tablesOfLocks.contains($0) }
       let inner = needed.union(slots(filters + node.expressions)).union(lock.targets.map(\.keySlot))

@@ -37,7 +37,9 @@ struct SampleColumn {
     var heads = [UInt64](repeating: 0, count: order.kind == .bytes ? numbers.count : 0)
     present = SampleRows(first: numbers.count) { row in
       Bytes.with(rows[row]) { bytes in
-        guard unsafe (try? decoder.decode(bytes, into: values.base)) != nil, !values[place].isNull else { return false }
+        guard unsafe (try? decoder.decodeUncut(bytes, into: values.base)) == true, !values[place].isNull else {
+          return false
+        }
         numbers[row] = Self.number(values[place], order)
         if order.kind == .bytes { heads[row] = unsafe keyHead(values[place].bytes.buffer) }
         return true
@@ -97,9 +99,31 @@ struct SampleColumn {
   fileprivate func isFor(_ order: ValueOrder) -> Bool { self.order == order }
 }
 
+/// How much of one column the rows of a sample lack.
+struct SampleCut {
+  /// Of all rows.
+  var fraction = 0.0
+  /// On average, over all rows.
+  var sizeBytes = 0.0
+}
+
 /// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each, texts twice that.
 final class SampleColumns: Sendable {
   private let known = Mutex<[Int: SampleColumn]>([:])
+  private let cuts = Mutex<[Int: SampleCut]>([:])
+
+  func cut(_ place: Int, of table: TableDescriptor, _ rows: [[UInt8]]) -> SampleCut {
+    if let cut = cuts.withLock({ $0[place] }) { return cut }
+    let (layout, count) = (table.layout, Double(max(rows.count, 1)))
+    let sizes = rows.map { row in
+      Bytes.with(row) { bytes in
+        AbridgedRow.isAbridged(bytes) ? (try? AbridgedRow(bytes, layout: layout).cutSizeBytes(place, layout)) ?? 0 : 0
+      }
+    }
+    let cut = SampleCut(fraction: Double(sizes.count { $0 > 0 }) / count, sizeBytes: Double(sizes.reduce(0, +)) / count)
+    cuts.withLock { $0[place] = cut }
+    return cut
+  }
 
   func column(_ place: Int, of table: TableDescriptor, _ order: ValueOrder, _ rows: [[UInt8]]) -> SampleColumn {
     // A column may have got another type that is stored alike.

@@ -17,6 +17,9 @@ final class SampledTable {
     var holds = SampleRows.zero
   }
 
+  /// A row fails a predicate over a column that it lacks. Where more of them lack it, the sample says nothing.
+  private static let mostCut = 0.2
+
   private let sample: RowSample
   /// How many of its rows are looked at.
   let count: Int
@@ -90,7 +93,7 @@ final class SampledTable {
   private func run(_ trial: inout Trial, on rows: SampleRows) {
     let untried = rows & ~trial.tried
     guard untried != .zero, let (test, decoder) = trial.program else { return }
-    let (values, arena) = (values, arena)
+    let (values, arena, isNullTest) = (values, arena, trial.predicate.isNullTestOfColumn)
     var context = EvaluationContext(arena: arena, format: format)
     context.format.now = EvaluationContext.clock()
     context.statementTime = context.format.now
@@ -100,7 +103,7 @@ final class SampledTable {
       arena.reset()
       // An error means that the statement may fail; until then it is a row like others that do not match.
       return Bytes.with(sample.rows[row]) { bytes in
-        unsafe (try? decoder.decode(bytes, into: values.base + base)) != nil
+        unsafe (try? decoder.decodeUncut(bytes, into: values.base + base)).map { $0 || isNullTest } == true
           && (try? test.holds(values.frame, &context)) == true
       }
     }
@@ -156,7 +159,9 @@ final class SampledTable {
     predicate.contains(\.isColumn)
       && !predicate.contains { part in
         switch part.node {
-        case .column(let slot): !table.columns.indices.contains(slot - base)
+        case .column(let slot):
+          !table.columns.indices.contains(slot - base)
+            || sample.cut(slot - base, of: table).fraction > Self.mostCut && !predicate.isNullTestOfColumn
         case .parameter, .slot, .subplan, .aggregate, .window: true
         case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
           .quantified(_, _, let function, _):

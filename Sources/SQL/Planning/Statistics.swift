@@ -50,7 +50,7 @@ package struct TableStatistics: Sendable, Hashable {
 /// Rows of a table as they are stored, each as likely as any other (Vitter's algorithm R, 1985).
 package struct RowSample: Sendable, Hashable {
   static let mostRows = SampleRows.scalarCount * 64
-  /// Longer rows are left out: the sample stays in memory.
+  /// Longer rows are abridged, or else left out: the sample stays in memory.
   private static let longestBytes = 2048
   package private(set) var rows: [[UInt8]] = []
   /// Asked for only when all rows have been offered.
@@ -61,23 +61,45 @@ package struct RowSample: Sendable, Hashable {
   /// Always the same sequence, so that ANALYZE twice gives the same plans.
   private var state: UInt64 = 0x5eed
 
+  private var abridged: UInt64 = 0
+  var hasAbridged: Bool { abridged > 0 }
+  var abridgedFraction: Double { Double(abridged) / Double(max(seen, 1)) }
+
+  /// What abridged rows lack of a column.
+  func cut(_ place: Int, of table: TableDescriptor) -> SampleCut {
+    hasAbridged ? columns.cut(place, of: table, rows) : SampleCut()
+  }
+
   /// Whether it was offered any rows.
   var hasLooked: Bool { seen + passedOver > 0 }
 
-  /// Without its rows where most are too long: the short ones tell nothing of those.
-  var ifTypical: RowSample {
+  /// Without its rows where most are too long: the short ones tell nothing of those. They are shuffled, since plans may look
+  /// at the first ones alone, and those of a small table have come in its order.
+  var finished: RowSample {
     var sample = self
     if passedOver > seen { sample.rows = [] }
+    for place in sample.rows.indices {
+      let other = Int(sample.random(below: UInt64(place + 1)))
+      sample.rows.swapAt(place, other)
+    }
     return sample
   }
 
   package mutating func offer(_ row: Bytes) {
-    guard row.count <= RowSample.longestBytes else { return passedOver += 1 }
+    guard row.count <= RowSample.longestBytes else {
+      guard let short = AbridgedRow.make(of: row, key: row[0..<0]) else { return passedOver += 1 }
+      return Bytes.with(short) { offer($0) }
+    }
+    if AbridgedRow.isAbridged(row) { abridged += 1 }
     seen += 1
     if rows.count < RowSample.mostRows { return rows.append(row.array) }
-    state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-    let place = seen.multipliedFullWidth(by: state).high
+    let place = random(below: seen)
     if place < RowSample.mostRows { rows[Int(place)] = row.array }
+  }
+
+  private mutating func random(below bound: UInt64) -> UInt64 {
+    state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+    return bound.multipliedFullWidth(by: state).high
   }
 }
 

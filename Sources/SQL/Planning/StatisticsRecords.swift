@@ -63,7 +63,6 @@ struct StatisticsRecord {
   var sampleBytes: [UInt8] {
     let sample = statistics.sample.rows
     let size = sample.reduce(0) { $0 + $1.count + 2 }
-    // Those of a small table are in its order: not the first ones, but some of everywhere.
     let step = max(1, (size + Self.sampleSizeBytes - 1) / Self.sampleSizeBytes)
     let rows = stride(from: 0, to: sample.count, by: step).map { sample[$0] }
     var writer = ByteWriter(capacity: size / step + 16)

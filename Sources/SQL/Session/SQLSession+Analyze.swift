@@ -27,7 +27,7 @@ extension SQLSession {
     var sample = RowSample()
     guard let transaction else { return }
     let cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow)
+      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow, abridged: AbridgedReading())
     }
     defer { cursor.close() }
     let row = ValueBuffer(table.columns.count)
@@ -39,18 +39,23 @@ extension SQLSession {
       guard count > 0 else { break }
       for index in 0..<count {
         let bytes = unsafe Bytes(batch.value(index))
-        unsafe try decoder.decode(bytes, into: row.base)
+        let hasAll = unsafe try decoder.decodeUncut(bytes, into: row.base)
         sample.offer(bytes)
         for place in table.columns.indices {
           guard let order = orders[place] else { continue }
           let value = row[place]
-          if value.isNull { nulls[place] += 1 } else { counters[place].add(hash: ValueOrder.mix(order.hash(value))) }
+          if value.isNull {
+            nulls[place] += 1
+          } else {
+            let hash = try hasAll ? order.hash(value) : order.hash(place, ofAbridged: bytes, rows + index, table)
+            counters[place].add(hash: ValueOrder.mix(hash))
+          }
         }
       }
       rows += count
     }
     var statistics = TableStatistics(rows: Double(rows))
-    statistics.sample = sample.ifTypical
+    statistics.sample = sample.finished
     for place in table.columns.indices where orders[place] != nil {
       let filled = Double(rows - nulls[place])
       statistics.columns[place] = .init(

@@ -46,7 +46,7 @@ extension SQLSession {
   private func firstRows(
     _ table: TableDescriptor, _ transaction: Transaction
   ) throws(TransactionError) -> (sample: RowSample, count: Int, isWhole: Bool) {
-    let cursor = try transaction.cursor(KeySpace.range(table.storage), isRemembered: false)
+    let cursor = try transaction.cursor(KeySpace.range(table.storage), isRemembered: false, abridged: AbridgedReading())
     defer { cursor.close() }
     var sample = RowSample()
     for count in 0..<SQLSession.wholeRows {
@@ -65,7 +65,7 @@ extension SQLSession {
     else { return nil }
     let scale = KeyScale(from: first, to: last)
     guard scale.width > UInt64(SQLSession.runs) else { return nil }
-    let cursor = try transaction.cursor(range, isRemembered: false)
+    let cursor = try transaction.cursor(range, isRemembered: false, abridged: AbridgedReading())
     defer { cursor.close() }
     var sample = RowSample()
     var covered = 0.0
@@ -91,7 +91,7 @@ extension SQLSession {
   private func firstKey(
     _ range: KeyRange, _ transaction: Transaction, reverse: Bool
   ) throws(TransactionError) -> [UInt8]? {
-    let cursor = try transaction.cursor(range, reverse: reverse, isRemembered: false)
+    let cursor = try transaction.cursor(range, reverse: reverse, isRemembered: false, abridged: AbridgedReading())
     defer { cursor.close() }
     return try cursor.next() ? unsafe Array(cursor.key) : nil
   }

@@ -140,7 +140,7 @@ extension SQLSession {
     func lock(_ row: Bytes) throws(SQLError) -> Bool {
       try sqlErrors { () throws(TransactionError) in
         _ = unsafe try transaction.lock(row.buffer, .keyShare, .wait)
-        return unsafe try transaction.getLatest(row.buffer) != nil
+        return unsafe try transaction.getLatest(row.buffer, abridged: true) != nil
       }
     }
     if target.isPrimary { return try lock(key) }
@@ -190,7 +190,13 @@ extension SQLSession {
       }
     case .cascade, .setNull, .setDefault:
       let values = action == .cascade ? old + (new ?? []) : old
-      _ = try runReference(new == nil ? foreign.onDelete : foreign.onUpdate, values, foreign.parameterTypes)
+      while true {
+        let lost = transaction.lostTrackCount
+        _ = try runReference(new == nil ? foreign.onDelete : foreign.onUpdate, values, foreign.parameterTypes)
+        if transaction.lostTrackCount == lost { break }
+        // Here, too, a row may only have looked deleted.
+        try freshSnapshot()
+      }
       // The default may be the very key that is gone: then no row has changed, and none was checked.
       if action == .setDefault { try referenced(parent, foreign, old, new, transaction, action: .noAction) }
     }
@@ -223,7 +229,7 @@ extension SQLSession {
   }
 
   private func isPresent(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bool {
-    try sqlErrors { () throws(TransactionError) in unsafe try transaction.getLatest(key.buffer) != nil }
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.getLatest(key.buffer, abridged: true) != nil }
   }
 
   /// Runs a statement of the system's own in the transaction; returns how many rows it gave.

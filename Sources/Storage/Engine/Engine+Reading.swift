@@ -6,8 +6,10 @@ internal import Platform
 extension Engine {
   /// The value of `key` in the snapshot `at`, or nil when it is absent or deleted. The bytes are valid until `pin` is used
   /// again or reset.
+  ///
+  /// - Parameter abridged: a long value may come in its short form (Abridgement.swift).
   package func get(
-    _ key: UnsafeRawBufferPointer, at snapshot: Version, _ pin: inout ReadPin
+    _ key: UnsafeRawBufferPointer, at snapshot: Version, abridged: Bool = false, _ pin: inout ReadPin
   ) throws(StorageError) -> UnsafeRawBufferPointer? {
     pin.refresh(states)
     if pin.hasStaged { return unsafe try pin.lastWrite(of: key, at: snapshot)?.value }
@@ -22,7 +24,7 @@ extension Engine {
       }
       if let record = unsafe record { return unsafe record.kind == .put ? record.value : nil }
     }
-    let found = unsafe try pin.findInTables(key, snapshot)
+    let found = unsafe try pin.findInTables(key, snapshot, abridged: abridged)
     return unsafe found.outcome == .put ? found.value : nil
   }
 
@@ -63,16 +65,17 @@ extension Engine {
   /// A cursor over the keys of `range` that exist in the snapshot `at`; before the first until `next()`. The snapshot must
   /// be retained for as long as the cursor is used.
   package func makeCursor(
-    _ range: KeyRange, at snapshot: Version, direction: Direction = .forward, cacheUse: CacheUse = .fill
+    _ range: KeyRange, at snapshot: Version, direction: Direction = .forward, cacheUse: CacheUse = .fill,
+    abridged: AbridgedReading? = nil
   ) throws(StorageError) -> EngineCursor {
-    try EngineCursor(self, range, at: snapshot, direction, cacheUse)
+    try EngineCursor(self, range, at: snapshot, direction, cacheUse, abridged)
   }
 
   func openRange(
-    _ range: KeyRange, at snapshot: Version, _ direction: Direction, _ cacheUse: CacheUse
+    _ range: KeyRange, at snapshot: Version, _ direction: Direction, _ cacheUse: CacheUse, _ abridged: AbridgedReading?
   ) throws(StorageError) -> (VisibleCursor<EngineSource>, ReadStateHolder) {
     let (holder, _) = states.acquire()
-    return (try holder.state.openRange(range, at: snapshot, direction, cacheUse: cacheUse), holder)
+    return (try holder.state.openRange(range, at: snapshot, direction, cacheUse: cacheUse, abridged: abridged), holder)
   }
 
   /// Calls `body` for every version in `after < version <= upTo` that wrote (put, deleted, range-deleted) a key of
@@ -109,7 +112,9 @@ extension Engine {
     for deletions in state.tables.rangeDeletions(in: range) {
       guard unsafe report(deletions, in: range, after: after, upTo: upTo, body) else { return }
     }
-    for source in state.tables.makeCursors(minimumVersion: after.advanced(by: 1), maximumVersion: upTo) {
+    for source in state.tables.makeCursors(
+      minimumVersion: after.advanced(by: 1), maximumVersion: upTo, abridged: AbridgedReading())
+    {
       var cursor = source.cursor
       guard unsafe try report(&cursor, in: range, after: after, upTo: upTo, &budget, body) else { return }
     }
@@ -160,11 +165,11 @@ extension ReadPin {
   /// `TableSet.find` without touching the set's reference count.
   @inline(__always)
   mutating func findInTables(
-    _ key: UnsafeRawBufferPointer, _ snapshot: Version
+    _ key: UnsafeRawBufferPointer, _ snapshot: Version, abridged: Bool = false
   ) throws(StorageError) -> TableLookup {
     guard let tables = unsafe tables else { return unsafe .absent }
     return unsafe try tables.withUncounted { (set) throws(StorageError) in
-      unsafe try set.find(key, at: snapshot, &block)
+      unsafe try set.find(key, at: snapshot, abridged: abridged, &block)
     }
   }
 }

@@ -63,7 +63,7 @@ extension ReadState {
   /// - Parameter takesStaged: false for the records themselves.
   func openRange(
     _ range: KeyRange, at snapshot: Version, _ direction: Direction, cacheUse: CacheUse,
-    takesStaged: Bool = true
+    abridged: AbridgedReading? = nil, takesStaged: Bool = true
   ) throws(StorageError) -> VisibleCursor<EngineSource> {
     // Records are kept as they are until they are taken in.
     guard snapshot >= tables.readFloor || !takesStaged else { throw tables.tooOld(snapshot) }
@@ -79,7 +79,7 @@ extension ReadState {
       let cursor = TakenCursor(interval, in: self, cacheUse)
       if try cursor.hasAny(of: range) { sources.append((.taken(cursor), interval.version)) }
     }
-    for source in tables.makeCursors(maximumVersion: snapshot, cacheUse: cacheUse) {
+    for source in tables.makeCursors(maximumVersion: snapshot, cacheUse: cacheUse, abridged: abridged) {
       sources.append((.level(source.cursor), source.newestVersion))
     }
     deletions += tables.rangeDeletions(in: range).filter { $0.concerns(range, at: snapshot) }

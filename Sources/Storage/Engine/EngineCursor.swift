@@ -151,21 +151,24 @@ package final class EngineCursor {
   private let snapshot: Version
   private let direction: Direction
   private let cacheUse: CacheUse
+  private let abridged: AbridgedReading?
 
   init(
-    _ engine: Engine, _ range: KeyRange, at snapshot: Version, _ direction: Direction, _ cacheUse: CacheUse
+    _ engine: Engine, _ range: KeyRange, at snapshot: Version, _ direction: Direction, _ cacheUse: CacheUse,
+    _ abridged: AbridgedReading?
   ) throws(StorageError) {
     self.range = range
     self.snapshot = snapshot
     self.direction = direction
     self.cacheUse = cacheUse
-    unsafe (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse)
+    self.abridged = abridged
+    unsafe (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse, abridged)
   }
 
   /// After `next` or `seek` threw for damage that has been mended: goes on behind what was given, in the tables of now.
   package func reopen(in engine: Engine) throws(StorageError) {
     range = unsafe cursor.rest(of: range)
-    let (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse)
+    let (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse, abridged)
     unsafe self.cursor = cursor
     unsafe self.holder = holder
   }

@@ -22,6 +22,7 @@ private struct RunSearch {
   let searches: UnsafeMutablePointer<TableSearch>
   let index: BlockIndex
   let version: UInt64
+  let abridged: Bool
   var count = 0
 
   /// Lets each take a step. Those for which it returns false are over, with their lookup as the step has left it.
@@ -72,7 +73,7 @@ private struct RunSearch {
     guard let entry = unsafe table.root.seekIndex(lookup.pointee.key, version, tails: table.rootTails) else {
       return
     }
-    guard let leaf = unsafe try? table.child(table.root, entry, ofRoot: true) else {
+    guard let leaf = unsafe try? table.child(table.root, entry, ofRoot: true, abridged: abridged) else {
       return unsafe lookup.pointee.state = .unanswered
     }
     guard unsafe leaf.minimumVersion <= version else { return }
@@ -185,11 +186,12 @@ extension Table {
 
 extension TableSet {
   /// Answers the open keys.
-  func lookUp(_ keys: SoughtKeys, _ searches: UnsafeMutablePointer<TableSearch>) {
+  func lookUp(_ keys: SoughtKeys, _ searches: UnsafeMutablePointer<TableSearch>, abridged: Bool) {
     guard unsafe keys.snapshot >= readFloor else { return }
     let token = unsafe gate.enter()
     defer { unsafe gate.leave(token) }
-    var search = unsafe RunSearch(searches: searches, index: cache.index, version: keys.snapshot.rawValue)
+    var search = unsafe RunSearch(
+      searches: searches, index: cache.index, version: keys.snapshot.rawValue, abridged: abridged)
     for place in 0..<runCount {
       unsafe references[place].withUncounted { unsafe search.begin(keys, in: $0) }
       unsafe search.finish()

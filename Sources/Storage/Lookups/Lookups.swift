@@ -116,7 +116,7 @@ struct SoughtKeys {
 
 extension Engine {
   /// Searches for all keys in `snapshot`, once after they were added.
-  package func lookUp(_ lookups: Lookups, at snapshot: Version) {
+  package func lookUp(_ lookups: Lookups, at snapshot: Version, abridged: Bool = false) {
     lookups.pin.refresh(states)
     lookups.snapshot = snapshot
     guard lookups.count > 0, !lookups.pin.hasStaged, let tables = unsafe lookups.pin.tables else { return }
@@ -125,6 +125,6 @@ extension Engine {
     for index in unsafe 0..<lookups.pin.trees.count {
       guard unsafe lookups.pin.trees[index].lookUp(keys, lookups.inMemtable) else { return }
     }
-    unsafe tables.withUncounted { unsafe $0.lookUp(keys, lookups.inTable) }
+    unsafe tables.withUncounted { unsafe $0.lookUp(keys, lookups.inTable, abridged: abridged) }
   }
 }

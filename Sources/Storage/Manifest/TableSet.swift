@@ -85,7 +85,8 @@ package final class TableSet: @unchecked Sendable {
   /// - Parameter floor: only what is newer matters; anything else may be reported absent. Skips tables and blocks.
   @inline(__always)
   package func find(
-    _ key: UnsafeRawBufferPointer, at version: Version, floor: Version = .zero, _ pin: inout BlockPin
+    _ key: UnsafeRawBufferPointer, at version: Version, floor: Version = .zero, abridged: Bool = false,
+    _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
     guard maximumVersion.rawValue > floor.rawValue, unsafe !key.isEmpty else { return unsafe .absent }
     if version.rawValue < readFloor.rawValue { throw tooOld(version) }
@@ -94,7 +95,7 @@ package final class TableSet: @unchecked Sendable {
     defer { unsafe gate.leave(token) }
     for index in 0..<runCount {
       let (entry, deletion) = unsafe try references[index].withUncounted { (run) throws(StorageError) in
-        unsafe try run.find(key, hash: hash, version, floor: floor.rawValue, &pin)
+        unsafe try run.find(key, hash: hash, version, floor: floor.rawValue, abridged: abridged, &pin)
       }
       if unsafe entry.outcome != .absent {
         if unsafe entry.version.rawValue >= deletion { return unsafe entry }
@@ -161,11 +162,13 @@ package final class TableSet: @unchecked Sendable {
   ///   - minimumVersion: blocks and runs with nothing that new are passed over.
   ///   - maximumVersion: blocks and runs with nothing that old are passed over.
   package func makeCursors(
-    minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max), cacheUse: CacheUse = .fill
+    minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max), cacheUse: CacheUse = .fill,
+    abridged: AbridgedReading? = nil
   ) -> [(cursor: LevelCursor, newestVersion: Version)] {
     runs.filter { $0.maximumVersion >= minimumVersion && $0.minimumVersion <= maximumVersion }.map { run in
       (
-        LevelCursor(run, minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse),
+        LevelCursor(
+          run, minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse, abridged: abridged),
         run.maximumVersion
       )
     }

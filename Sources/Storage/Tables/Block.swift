@@ -402,3 +402,26 @@ func commonLength(_ a: UnsafeRawPointer, _ b: UnsafeRawPointer, _ count: Int) ->
   }
   return count
 }
+
+extension BlockView {
+  /// Shows all entries with their whole keys; false from where they make no sense.
+  func forEachEntry<E>(
+    _ body: (UnsafeRawBufferPointer, Version, EntryKind, UnsafeRawBufferPointer) throws(E) -> Void
+  ) throws(E) -> Bool {
+    var key: [UInt8] = []
+    let whole = OwnedBytes()
+    defer { extendLifetime(whole) }
+    var offset = 0
+    while unsafe offset < entriesEnd {
+      let found = unsafe entry(at: offset)
+      guard found.next > offset, found.shared <= key.count else { return false }
+      key.removeLast(key.count - found.shared)
+      unsafe key.append(contentsOf: UnsafeRawBufferPointer(start: base + found.keyOffset, count: found.unshared))
+      let value = unsafe UnsafeRawBufferPointer(start: base + found.valueOffset, count: found.valueLength)
+      unsafe key.withUnsafeBytes { unsafe whole.assign($0) }
+      unsafe try body(whole.bytes, Version(found.version), found.isDelete ? .delete : .put, value)
+      offset = found.next
+    }
+    return true
+  }
+}

@@ -63,7 +63,7 @@ package struct BlockBuilder: ~Copyable {
     let start = output.count
     // No varint has more than ten bytes.
     let bound = unsafe BlockView.fixedSizeBytes + 12 * restartCount + 40 * pending.count + bodies.count
-    output.bytes.append(contentsOf: repeatElement(0, count: bound))
+    output.append(zeros: bound)
     // There are the fixed bytes at least, so there is an address.
     let size = unsafe output.bytes.withUnsafeMutableBytes { unsafe write(at: $0.baseAddress! + start) }
     output.bytes.removeLast(bound - size)

@@ -6,6 +6,7 @@ package final class LevelCursor: InternalCursor {
   private let minimumVersion: Version
   private let maximumVersion: Version
   private let cacheUse: CacheUse
+  private let abridged: AbridgedReading?
   @exclusivity(unchecked) private var position = -1
   @exclusivity(unchecked) private var cursor: TableCursor?
   @exclusivity(unchecked) private var hasEntry = false
@@ -13,12 +14,13 @@ package final class LevelCursor: InternalCursor {
 
   package init(
     _ run: TableRun, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
-    cacheUse: CacheUse = .fill
+    cacheUse: CacheUse = .fill, abridged: AbridgedReading? = nil
   ) {
     self.run = run
     self.minimumVersion = minimumVersion
     self.maximumVersion = maximumVersion
     self.cacheUse = cacheUse
+    self.abridged = abridged
   }
 
   package var isValid: Bool { unsafe hasEntry }
@@ -114,7 +116,8 @@ package final class LevelCursor: InternalCursor {
     unsafe cursor?.surrenderBlock()
     unsafe position = index
     unsafe cursor = TableCursor(
-      run.tables[index], minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse)
+      run.tables[index], minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse,
+      abridged: abridged)
     if let batch = unsafe batch { unsafe cursor?.giveBlocks(to: batch) }
   }
 

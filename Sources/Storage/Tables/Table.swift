@@ -183,9 +183,10 @@ package final class Table: @unchecked Sendable {
   /// The caller stands in a section of the cache's epochs. The value is kept by `pin`.
   @inline(__always)
   func find(
-    _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, _ pin: inout BlockPin
+    _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, abridged: Bool,
+    _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
-    let found = unsafe try search(key, asksFilter ? hash : nil, version, floor: floor, &pin)
+    let found = unsafe try search(key, asksFilter ? hash : nil, version, floor: floor, abridged: abridged, &pin)
     if unsafe found.outcome == .absent { noteMissing() } else { noteFound(hash) }
     return unsafe found
   }
@@ -205,12 +206,13 @@ package final class Table: @unchecked Sendable {
   /// - Parameter hash: the key's, where the filter is to be asked.
   @inline(__always)
   private func search(
-    _ key: UnsafeRawBufferPointer, _ hash: UInt64?, _ version: Version, floor: UInt64, _ pin: inout BlockPin
+    _ key: UnsafeRawBufferPointer, _ hash: UInt64?, _ version: Version, floor: UInt64, abridged: Bool,
+    _ pin: inout BlockPin
   ) throws(StorageError) -> TableLookup {
     guard let rootEntry = unsafe root.seekIndex(key, version.rawValue, tails: rootTails) else {
       return unsafe .absent
     }
-    let leafChild = unsafe try child(root, rootEntry, ofRoot: true)
+    let leafChild = unsafe try child(root, rootEntry, ofRoot: true, abridged: abridged)
     if leafChild.minimumVersion > version.rawValue || leafChild.maximumVersion <= floor { return unsafe .absent }
     if let hash, try !mayContain(hash, leafChild.filter) { return unsafe .absent }
     let leaf = unsafe try view(cached(leafChild.handle, .leaf), leafChild.handle, .leaf)
@@ -285,17 +287,23 @@ package final class Table: @unchecked Sendable {
   }
 
   /// Reads an index entry's value.
+  ///
+  /// - Parameter abridged: the child is the abridged leaf, if there is one.
   @inline(__always)
-  func child(_ index: BlockView, _ entry: BlockEntry, ofRoot isRoot: Bool) throws(StorageError) -> Child {
+  func child(_ index: BlockView, _ entry: BlockEntry, ofRoot isRoot: Bool, abridged: Bool = false) throws(StorageError)
+    -> Child
+  {
     let size = 2 * 8 + TableFormat.handleSizeBytes * (isRoot ? 2 : 1)
-    guard entry.next >= 0, entry.valueLength == size else {
+    let hasTwin = isRoot && entry.valueLength == size + TableFormat.handleSizeBytes
+    guard entry.next >= 0, entry.valueLength == size || hasTwin else {
       throw reader.damage(
         isRoot ? footer.root.offset : 0,
         isRoot ? "root block (an entry makes no sense)" : "index leaf (an entry makes no sense)")
     }
     let value = unsafe index.base + entry.valueOffset
     return unsafe Child(
-      handle: Self.handle(value), minimumVersion: UInt64(littleEndian: (value + 20).loadUnaligned(as: UInt64.self)),
+      handle: Self.handle(hasTwin && abridged ? value + size : value),
+      minimumVersion: UInt64(littleEndian: (value + 20).loadUnaligned(as: UInt64.self)),
       maximumVersion: UInt64(littleEndian: (value + 28).loadUnaligned(as: UInt64.self)),
       filter: isRoot ? Self.handle(value + 36) : .none)
   }

@@ -22,6 +22,11 @@ package final class TableBuilder {
   private var data: BlockBuilder
   private var leaf = BlockBuilder(restartInterval: 1)
   private var root = BlockBuilder(restartInterval: 1)
+  private var abridged: AbridgedLeafBuilder
+  /// Of the values in `data`, until its block is in the leaf.
+  private var shortForms: [Int: (bytes: [UInt8], wholeSizeBytes: Int)] = [:]
+  private let longSizeBytes: Int
+  private var format = TableFormat.plainVersion
   private var metadata = TableMetadata()
   private var rangeDeletions: [RangeDeletionBuilder.OwnedFragment] = []
 
@@ -40,7 +45,7 @@ package final class TableBuilder {
   private var lastVersion: UInt64 = 0
   /// Whether the filter of the current leaf has `lastKey`.
   private var isLastKeyInFilter = false
-  /// The finished data block whose separator waits for the next key.
+  /// The finished data block whose separator waits for the next key. Its bytes are still in `block`.
   private var waiting: IndexEntry?
 
   private struct IndexEntry {
@@ -61,6 +66,8 @@ package final class TableBuilder {
     self.pace = pace
     self.cache = cache
     data = BlockBuilder(restartInterval: options.restartInterval)
+    abridged = AbridgedLeafBuilder(options)
+    longSizeBytes = options.abridger?.leastSizeBytes ?? .max
     do throws(DiskError) { file = try disk.open(path, .create) } catch { throw .disk(error) }
     metadata.number = number
   }
@@ -91,6 +98,9 @@ package final class TableBuilder {
     }
     if let entry = waiting { unsafe try addToIndex(entry, before: key) }
     if !isLastKeyInFilter { unsafe addToFilter(key, version) }
+    if value.count >= longSizeBytes, let short = unsafe options.abridger?.abridge(key, value) {
+      shortForms[data.count] = (short, value.count)
+    }
     unsafe data.add(key, version: version.rawValue, isDelete: kind == .delete, value: value)
     unsafe note(key, version, kind, value, isOlderVersion: order == 0)
   }
@@ -121,7 +131,8 @@ package final class TableBuilder {
     if let entry = waiting { try addLastToIndex(entry) }
     if !leaf.isEmpty { try finishLeaf() }
     var footer = TableFooter(
-      root: .none, properties: .none, rangeTombstones: .none, tableNumber: number, fileHash: 0, fileSizeBytes: 0)
+      format: format, root: .none, properties: .none, rangeTombstones: .none, tableNumber: number, fileHash: 0,
+      fileSizeBytes: 0)
     finishBounds()
     if !rangeDeletions.isEmpty {
       block.removeAll()
@@ -202,8 +213,7 @@ package final class TableBuilder {
     let isLarge = data.estimatedSizeBytes >= 2 * options.blockSizeBytes
     block.removeAll()
     data.finish(into: &block)
-    let handle = try writeBlock()
-    keep(handle)
+    let handle = try writeAndKeep()
     waiting = IndexEntry(handle: handle, minimumVersion: low, maximumVersion: high, isLarge: isLarge)
   }
 
@@ -228,12 +238,23 @@ package final class TableBuilder {
 
   private func addToLeaf(_ entry: IndexEntry, _ separator: [UInt8], version: UInt64) {
     waiting = nil
-    scratch.removeAll()
-    scratch.append(handle: entry.handle)
-    scratch.append(integer: entry.minimumVersion)
-    scratch.append(integer: entry.maximumVersion)
     leafMinimum = min(leafMinimum, entry.minimumVersion)
     leafMaximum = max(leafMaximum, entry.maximumVersion)
+    let versions = entry.minimumVersion...entry.maximumVersion
+    addToLeaf(entry.handle, versions, separator, version: version)
+    abridged.add(
+      .init(block: .shared(entry.handle), versions: versions, separator: separator, separatorVersion: version),
+      block.bytes,
+      shortForms: shortForms)
+    shortForms.removeAll()
+  }
+
+  private func addToLeaf(_ handle: BlockHandle, _ versions: ClosedRange<UInt64>, _ separator: [UInt8], version: UInt64)
+  {
+    scratch.removeAll()
+    scratch.append(handle: handle)
+    scratch.append(integer: versions.lowerBound)
+    scratch.append(integer: versions.upperBound)
     unsafe separator.withUnsafeBytes { key in
       unsafe scratch.bytes.withUnsafeBytes { unsafe leaf.add(key, version: version, isDelete: false, value: $0) }
     }
@@ -249,22 +270,44 @@ package final class TableBuilder {
     BloomFilter.build(hashes: keyHashes, bitsPerKey: options.bloomBitsPerKey, into: &block)
     keyHashes.removeAll(keepingCapacity: true)
     isLastKeyInFilter = false
-    let filter = try writeBlock(mayCompress: false)
-    keep(filter)
-    block.removeAll()
-    leaf.finish(into: &block)
-    let handle = try writeBlock()
-    keep(handle)
+    let filter = try writeAndKeep(mayCompress: false)
+    let handle = try writeLeaf()
+    let twin = try writeAbridgedLeaf()
     scratch.removeAll()
     scratch.append(handle: handle)
     scratch.append(integer: leafMinimum)
     scratch.append(integer: leafMaximum)
     scratch.append(handle: filter)
+    if let twin { scratch.append(handle: twin) }
     leafMinimum = UInt64.max
     leafMaximum = 0
     unsafe lastSeparator.withUnsafeBytes { key in
       unsafe scratch.bytes.withUnsafeBytes { unsafe root.add(key, version: version, isDelete: false, value: $0) }
     }
+  }
+
+  private func writeLeaf() throws(StorageError) -> BlockHandle {
+    block.removeAll()
+    leaf.finish(into: &block)
+    return try writeAndKeep()
+  }
+
+  /// With its blocks; nil where the leaf needs none.
+  private func writeAbridgedLeaf() throws(StorageError) -> BlockHandle? {
+    for child in abridged.finish() {
+      let handle: BlockHandle
+      switch child.block {
+      case .shared(let shared): handle = shared
+      case .own(let bytes):
+        block.removeAll()
+        block.append(bytes)
+        handle = try writeAndKeep()
+      }
+      addToLeaf(handle, child.versions, child.separator, version: child.separatorVersion)
+    }
+    guard !leaf.isEmpty else { return nil }
+    format = TableFormat.version
+    return try writeLeaf()
   }
 
   /// A key at or after every version of `last` and before every version of `next` that is shorter than `last`, or nil.
@@ -278,9 +321,10 @@ package final class TableBuilder {
     return unsafe Array(next[...shared])
   }
 
-  /// Gives the cache what is in `block`, and was written as `handle` says.
-  private func keep(_ handle: BlockHandle) {
-    guard let cache else { return }
+  /// Writes `block`, and gives it to the cache.
+  private func writeAndKeep(mayCompress: Bool = true) throws(StorageError) -> BlockHandle {
+    let handle = try writeBlock(mayCompress: mayCompress)
+    guard let cache else { return handle }
     let copy = unsafe CachedBlock.allocate(
       table: number, offset: handle.offset, sizeBytes: block.count, in: cache.memory)
     unsafe block.bytes.withUnsafeBytes { bytes in
@@ -288,6 +332,7 @@ package final class TableBuilder {
     }
     unsafe cache.insert(copy, isMiss: false)
     unsafe copy.release()
+    return handle
   }
 
   /// Appends `block` to the file, compressed where that gains a tenth.
@@ -297,7 +342,7 @@ package final class TableBuilder {
     var codec = TableFormat.codecRaw
     if mayCompress && options.compresses && size > 64 {
       let room = size - size / 10
-      output.bytes.append(contentsOf: repeatElement(0, count: room))
+      output.append(zeros: room)
       let written = unsafe output.bytes.withUnsafeMutableBytes { all in
         unsafe block.bytes.withUnsafeBytes { source in
           unsafe LZ4Codec.compress(source, into: UnsafeMutableRawBufferPointer(rebasing: all[start..<start + room]))

@@ -14,6 +14,7 @@ internal import Glibc
 package final class TableCursor: @unsafe InternalCursor {
   private let table: Table
   private let cacheUse: CacheUse
+  private let abridged: AbridgedReading?
   /// For those who read whole tables, and for those who have begun to read a part of one from the disk.
   private var ahead: ReadAhead?
   /// Data blocks in a row that the cursor went on to and that had to be read.
@@ -43,10 +44,11 @@ package final class TableCursor: @unsafe InternalCursor {
 
   package init(
     _ table: Table, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
-    cacheUse: CacheUse = .fill
+    cacheUse: CacheUse = .fill, abridged: AbridgedReading? = nil
   ) {
     self.table = table
     self.cacheUse = cacheUse
+    self.abridged = abridged
     ahead = cacheUse == .bypass ? ReadAhead() : nil
     self.minimumVersion = minimumVersion.rawValue
     self.maximumVersion = maximumVersion.rawValue
@@ -360,7 +362,8 @@ package final class TableCursor: @unsafe InternalCursor {
   /// Loads the leaf of `rootIndex`; false where nothing in it can matter.
   private func loadLeaf() throws(StorageError) -> Bool {
     let child = unsafe try table.child(
-      table.root, table.root.entry(at: table.root.restartOffset(rootIndex)), ofRoot: true)
+      table.root, table.root.entry(at: table.root.restartOffset(rootIndex)), ofRoot: true,
+      abridged: abridged?.isOn ?? false)
     guard mayMatter(child) else { return false }
     // Mostly it is the one at hand: a small table has few.
     if unsafe leafOffset == child.handle.offset, unsafe leaf.restartCount > 0 { return true }

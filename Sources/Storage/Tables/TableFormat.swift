@@ -5,10 +5,11 @@ internal import Platform
 //
 //   data block*            entries (user key, version, kind, value): `Block.swift`
 //   filter block           a Bloom filter over the user keys of one index leaf: `BloomFilter.swift`; follows that leaf's data
-//   index leaf block       separator → handle of a data block; (data*, filter, leaf) repeats
+//   index leaf block       separator → handle of a data block
+//   abridged block*, leaf  where the leaf has long values: `Abridgement.swift`; all of the above repeats
 //   range tombstone block  absent where there are none: `RangeTombstones.swift`
 //   properties block       tagged fields, see `TableProperties`
-//   root block             separator → handles of an index leaf and its filter
+//   root block             separator → handles of an index leaf, its filter, and its abridged leaf if it has one
 //   footer                 128 bytes at the end of the file
 //
 // A block on disk (little endian throughout):
@@ -28,7 +29,7 @@ internal import Platform
 // The footer:
 //
 //   0       8     magic "synodTBL"
-//   8       4     format (1)
+//   8       4     format: 2 where there are abridged leaves, else 1
 //   12      20    handle of the root block
 //   32      20    handle of the properties block
 //   52      20    handle of the range tombstone block, or zeros
@@ -52,8 +53,10 @@ internal import Platform
 package enum TableFormat {
   /// "synodTBL", little endian.
   static let magic: UInt64 = 0x4C42_5464_6F6E_7973
-  /// The format that this code writes, and the newest that it reads.
-  package static let version: UInt32 = 1
+  /// The newest format.
+  package static let version: UInt32 = 2
+  /// That of tables without abridged leaves, which every release reads.
+  static let plainVersion: UInt32 = 1
   static let footerSizeBytes = 128
   static let handleSizeBytes = 20
   /// Codec, size in memory and hash after each payload.
@@ -108,6 +111,7 @@ extension ByteReader {
 
 /// The last 128 bytes of a table.
 struct TableFooter: Hashable, Sendable {
+  var format: UInt32
   var root: BlockHandle
   var properties: BlockHandle
   var rangeTombstones: BlockHandle
@@ -118,7 +122,7 @@ struct TableFooter: Hashable, Sendable {
   func encode() -> [UInt8] {
     var writer = ByteWriter(capacity: TableFormat.footerSizeBytes)
     writer.append(integer: TableFormat.magic)
-    writer.append(integer: TableFormat.version)
+    writer.append(integer: format)
     writer.append(handle: root)
     writer.append(handle: properties)
     writer.append(handle: rangeTombstones)
@@ -151,7 +155,7 @@ struct TableFooter: Hashable, Sendable {
     }
     guard format > 0, format <= TableFormat.version else { throw .newerFormat(format) }
     return TableFooter(
-      root: handle(bytes, 12), properties: handle(bytes, 32), rangeTombstones: handle(bytes, 52),
+      format: format, root: handle(bytes, 12), properties: handle(bytes, 32), rangeTombstones: handle(bytes, 52),
       tableNumber: field(bytes, 72), fileHash: field(bytes, 80), fileSizeBytes: field(bytes, 88))
   }
 

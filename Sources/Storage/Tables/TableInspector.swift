@@ -22,7 +22,7 @@ package struct TableInspector {
     let metadata = table.metadata
     let raw = metadata.keySizeBytes + metadata.valueSizeBytes
     var lines = [
-      "table \(metadata.number), format \(TableFormat.version), \(metadata.sizeBytes) bytes, file hash \(hexadecimal(metadata.fileHash))",
+      "table \(metadata.number), format \(table.footer.format), \(metadata.sizeBytes) bytes, file hash \(hexadecimal(metadata.fileHash))",
       "entries \(metadata.entryCount), of which deletions \(metadata.deleteCount); range deletions \(metadata.rangeDeletionCount)",
       "keys \(metadata.keySizeBytes) bytes, values \(metadata.valueSizeBytes) bytes, together \(percent(metadata.sizeBytes, of: raw)) of that on disk",
       "versions \(metadata.minimumVersion.rawValue) ... \(metadata.maximumVersion.rawValue)",
@@ -37,6 +37,8 @@ package struct TableInspector {
       lines.append(
         "leaf \(index): \(child.handle.sizeBytes) bytes at \(child.handle.offset), filter \(child.filter.sizeBytes) bytes at \(child.filter.offset), versions \(child.minimumVersion) ... \(child.maximumVersion), up to \(describeKey(separator))"
       )
+      let twin = unsafe try table.child(root, entry, ofRoot: true, abridged: true).handle
+      if twin != child.handle { lines.append("leaf \(index), abridged: \(twin.sizeBytes) bytes at \(twin.offset)") }
     }
     for index in 0..<table.rangeDeletions.count {
       let fragment = unsafe table.rangeDeletions[index]

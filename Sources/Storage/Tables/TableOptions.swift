@@ -1,5 +1,5 @@
 /// How tables are cut. Every size can be made tiny, so that tests reach all edges with a handful of entries.
-package struct TableOptions: Hashable, Sendable {
+package struct TableOptions: Sendable {
   /// Entries in a data block before the next begins, bytes before compression. What a point read of a large database costs is
   /// mostly the reading of one block (docs/table-format.md).
   package var blockSizeBytes = 4 << 10
@@ -17,6 +17,8 @@ package struct TableOptions: Hashable, Sendable {
   package var writeStepSizeBytes = 256 << 10
   /// A table that is being written is synced whenever this much of it is not.
   package var syncStepSizeBytes = 2 << 20
+  /// Nil: no value is abridged.
+  package var abridger: Abridger?
 
   #if MUTANTS
     package var mutant: StorageMutant?

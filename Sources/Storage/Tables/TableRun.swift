@@ -102,7 +102,8 @@ package final class TableRun: @unchecked Sendable {
   /// a section of the cache's epochs. Tables without a version after `floor` are not looked at.
   @inline(__always)
   func find(
-    _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, _ pin: inout BlockPin
+    _ key: UnsafeRawBufferPointer, hash: UInt64, _ version: Version, floor: UInt64, abridged: Bool,
+    _ pin: inout BlockPin
   ) throws(StorageError) -> (entry: TableLookup, deletion: UInt64) {
     let position = unsafe firstIndex(reaching: key)
     guard position < count, unsafe maximumVersions[position] > floor,
@@ -111,7 +112,7 @@ package final class TableRun: @unchecked Sendable {
     return unsafe try references[position].withUncounted { (table) throws(StorageError) in
       let deletion =
         table.hasRangeDeletions ? unsafe table.rangeDeletions.newestVersion(covering: key, atMost: version).rawValue : 0
-      return unsafe (try table.find(key, hash: hash, version, floor: floor, &pin), deletion)
+      return unsafe (try table.find(key, hash: hash, version, floor: floor, abridged: abridged, &pin), deletion)
     }
   }
 }

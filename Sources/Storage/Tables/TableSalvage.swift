@@ -25,7 +25,7 @@ struct TableGap: Hashable, Sendable {
 /// Reads what can be read of a damaged table, in its order.
 ///
 /// The root is in memory for as long as the table is open, and a leaf or data block may still be in the cache; what cannot be
-/// read is told by the separators of its parent. Filters are not looked at.
+/// read is told by the separators of its parent. Filters and abridged leaves are not looked at.
 struct TableSalvage {
   typealias Entry = (UnsafeRawBufferPointer, Version, EntryKind, UnsafeRawBufferPointer) throws(StorageError) -> Void
 
@@ -68,20 +68,7 @@ struct TableSalvage {
   }
 
   private func run(_ data: borrowing BlockPin, _ entry: Entry) throws(StorageError) {
-    guard let view = unsafe Self.view(data) else { throw damage }
-    var key: [UInt8] = []
-    let whole = OwnedBytes()
-    var offset = 0
-    while unsafe offset < view.entriesEnd {
-      let found = unsafe view.entry(at: offset)
-      guard found.next > offset, found.shared <= key.count else { throw damage }
-      key.removeLast(key.count - found.shared)
-      unsafe key.append(contentsOf: UnsafeRawBufferPointer(start: view.base + found.keyOffset, count: found.unshared))
-      let value = unsafe UnsafeRawBufferPointer(start: view.base + found.valueOffset, count: found.valueLength)
-      unsafe key.withUnsafeBytes { unsafe whole.assign($0) }
-      unsafe try entry(whole.bytes, Version(found.version), found.isDelete ? .delete : .put, value)
-      offset = found.next
-    }
+    guard let view = unsafe Self.view(data), unsafe try view.forEachEntry(entry) else { throw damage }
   }
 
   /// The block, or nil where it cannot be read.

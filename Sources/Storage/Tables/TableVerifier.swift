@@ -6,10 +6,12 @@ struct TableVerifier {
   let table: Table
   private(set) var damage: [Damage] = []
   /// Every block that was reached.
-  private var blocks: [BlockHandle] = []
+  private var blocks: Set<BlockHandle> = []
   private var lastKey: [UInt8] = []
   private var lastVersion: UInt64 = 0
   private var entryCount: UInt64 = 0
+  /// Of the keys, versions and kinds so far.
+  private var entryHash: UInt64 = 0
   private let progress: (UInt64) -> Void
 
   /// - Parameter progress: gets the bytes of each block that was read.
@@ -31,7 +33,8 @@ struct TableVerifier {
     for index in 0..<(unsafe root.restartCount) {
       do throws(StorageError) {
         let entry = unsafe root.entry(at: root.restartOffset(index))
-        try checkLeaf(unsafe try table.child(root, entry, ofRoot: true))
+        unsafe try checkLeaves(
+          table.child(root, entry, ofRoot: true), table.child(root, entry, ofRoot: true, abridged: true))
       } catch { try note(error) }
     }
     guard damage.isEmpty else { return damage }
@@ -47,6 +50,20 @@ struct TableVerifier {
       if bytes != table.footer.encode() { add(start, "the footer is not what it was when the table was opened") }
       if try table.file.sizeBytes() != table.fileSizeBytes { add(nil, "the file's size has changed") }
     } catch { throw .disk(error) }
+  }
+
+  /// An abridged leaf goes over the same entries once more.
+  private mutating func checkLeaves(_ whole: Table.Child, _ abridged: Table.Child) throws(StorageError) {
+    let (start, known) = ((lastKey, lastVersion, entryCount, entryHash), damage.count)
+    try checkLeaf(whole)
+    guard abridged.handle != whole.handle, damage.count == known else { return }
+    let end = (lastKey, lastVersion, entryCount, entryHash)
+    (lastKey, lastVersion, entryCount, entryHash) = start
+    defer { (lastKey, lastVersion, entryCount, entryHash) = end }
+    try checkLeaf(abridged)
+    if damage.count == known, (lastKey, lastVersion, entryCount, entryHash) != end {
+      add(abridged.handle.offset, "abridged leaf: its entries are not those of its index leaf")
+    }
   }
 
   private mutating func checkLeaf(_ child: Table.Child) throws(StorageError) {
@@ -105,23 +122,24 @@ struct TableVerifier {
       if unsafe toEnd > 0 || (toEnd == 0 && entry.version < separator.version) {
         return add(child.handle.offset, "data block: an entry lies beyond its separator")
       }
+      let hash = xxh3(key)
       if let filter = unsafe filter,
-        unsafe BloomFilter.mayContain(xxh3(key), filter.bytes, count: filter.pointee.sizeBytes) != true
+        unsafe BloomFilter.mayContain(hash, filter.bytes, count: filter.pointee.sizeBytes) != true
       {
         return add(child.handle.offset, "data block: a key is missing in the filter")
       }
       lastKey = key
       lastVersion = entry.version
       entryCount += 1
+      entryHash &+= (hash | 1) &* (entry.version << 1 | (entry.isDelete ? 1 : 0))
       offset = entry.next
     }
   }
 
   private mutating func checkTotals() {
-    blocks.sort { $0.offset < $1.offset }
     var end: UInt64 = 0
     var hashes = ByteWriter()
-    for block in blocks {
+    for block in blocks.sorted(by: { $0.offset < $1.offset }) {
       if block.offset != end { return add(end, "bytes that belong to no block, or to two") }
       end = block.end
       hashes.append(integer: block.hash)
@@ -137,10 +155,10 @@ struct TableVerifier {
   private mutating func read(_ handle: BlockHandle, _ what: String) throws(StorageError) -> UnsafeMutablePointer<
     CachedBlock
   >? {
-    blocks.append(handle)
+    let isNew = blocks.insert(handle).inserted
     do throws(StorageError) {
       let block = unsafe try table.reader.read(handle, what)
-      progress(UInt64(handle.sizeBytes))
+      if isNew { progress(UInt64(handle.sizeBytes)) }
       return unsafe block
     } catch {
       try note(error)

@@ -133,6 +133,7 @@ extension Transaction {
 
   /// The commit of this transaction is that of a prepared one.
   func ends(_ locks: PreparedLocks) {
+    moves = locks.moves
     guard locks.node >= 0 else { return }
     ending = locks
     track(forCertifier: true)
@@ -147,6 +148,8 @@ final class PreparedLocks: LockOwner, @unchecked Sendable {
   private var arena = unsafe Arena()
   /// Its place in the certifier's graph; -1: it has none. Under the sequencer's latch.
   var node: Int32 = -1
+  /// Known only in the leadership that prepared it.
+  var moves: [KeyMove] = [.unknown]
 
   /// Messages and views name it by its number, without a session.
   init(_ transaction: PreparedTransaction) {

@@ -73,6 +73,7 @@ extension TransactionManager {
     let held = encodeHeld(transaction, isCertified: isCertified && hasWrites)
     let value = try encode(transaction, description, held)
     let locks = PreparedLocks(description)
+    locks.moves = transaction.moves
     do throws(TransactionError) {
       unsafe try decoding(description.identifier, held) { (reader) throws(DecodingError) in
         unsafe try locks.take(&reader, from: lockTable)

@@ -9,7 +9,7 @@ internal import Synchronization
 // 1. A transaction notes its moves. They are entered before it is sequenced, and count from when it has a version.
 // 2. Moves have serial numbers in the order in which they were made. From 1 → 2 the way leads on to a later 2 → 3, not to an
 //    earlier one, which made room. Where another row has arrived first, the one that was there has been deleted.
-// 3. Memory is bounded: what is forgotten looks like a deletion.
+// 3. Memory is bounded: what is forgotten looks like a deletion. Who may have met such a move is told (`lostTrackCount`).
 
 /// The moves of recent commits.
 final class MovedKeys: Sendable {
@@ -23,7 +23,9 @@ final class MovedKeys: Sendable {
     let term: UInt64
     /// Zero until it is sequenced.
     let version = Atomic<UInt64>(0)
-    init(term: UInt64) { self.term = term }
+    /// The number of the generation that its moves were entered in; nil if they were not.
+    let generation: UInt64?
+    init(term: UInt64, generation: UInt64?) { (self.term, self.generation) = (term, generation) }
   }
   /// A move as one of its two keys knows it.
   fileprivate struct Move {
@@ -41,13 +43,20 @@ final class MovedKeys: Sendable {
   private let generations = Mutex(Generations())
   /// The last version that has moved anything.
   let newest = Atomic<UInt64>(0)
+  /// All moves of later versions are known.
+  let forgotten = Atomic<UInt64>(0)
+  private let generation = Atomic<UInt64>(0)
 
-  /// Enters what a transaction is about to commit; nil if there is nothing, or too much.
-  func enter(_ moves: [KeyMove], term: UInt64) -> Commit? {
-    guard let sizeBytes = moves.last?.totalSizeBytes, sizeBytes <= Self.limitSizeBytes else { return nil }
-    let commit = Commit(term: term)
+  /// Enters what a transaction is about to commit, unless that is too much.
+  func enter(_ moves: [KeyMove], term: UInt64) -> Commit {
+    guard let sizeBytes = moves.last?.totalSizeBytes, sizeBytes <= Self.limitSizeBytes else {
+      return Commit(term: term, generation: nil)
+    }
+    let commit = Commit(term: term, generation: generation.load(ordering: .sequentiallyConsistent))
     generations.withLock { all in
       if all.youngSizeBytes + sizeBytes > Self.limitSizeBytes {
+        generation.add(1, ordering: .sequentiallyConsistent)
+        forgotten.max(newest.load(ordering: .sequentiallyConsistent), ordering: .releasing)
         (all.old, all.young, all.youngSizeBytes) = (all.young, [:], 0)
       }
       all.youngSizeBytes += sizeBytes
@@ -64,7 +73,10 @@ final class MovedKeys: Sendable {
   /// Under the sequencer's latch, so before the transaction's locks are given back.
   func sequenced(_ commit: Commit, at version: Version) {
     commit.version.store(version.rawValue, ordering: .releasing)
-    newest.store(version.rawValue, ordering: .releasing)
+    newest.store(version.rawValue, ordering: .sequentiallyConsistent)
+    if commit.generation != generation.load(ordering: .sequentiallyConsistent) {
+      forgotten.max(version.rawValue, ordering: .releasing)
+    }
   }
 
   /// The first move from or to `key` that lies behind both `snapshot` and `serial`.
@@ -89,6 +101,9 @@ struct KeyMove {
   var destination: [UInt8]
   /// What it takes with all before it.
   var totalSizeBytes: Int
+
+  /// Stands for any moves, as too many do.
+  static let unknown = KeyMove(source: [], destination: [], totalSizeBytes: .max)
 }
 
 /// Where a row is that has changed.
@@ -117,6 +132,7 @@ extension Transaction {
   ) throws(TransactionError) -> Whereabouts {
     let snapshot = try currentSnapshot()
     guard manager.movedKeys.newest.load(ordering: .acquiring) > snapshot.rawValue else { return .unmoved }
+    defer { if manager.movedKeys.forgotten.load(ordering: .acquiring) > snapshot.rawValue { lostTrackCount += 1 } }
     var current = unsafe Array(key)
     var serial: UInt64 = 0
     while let move = manager.movedKeys.move(at: current, after: snapshot, term: term, serial: serial) {

@@ -4,6 +4,7 @@ package import Syntax
 //
 //   offset  size             field
 //   0       1                bits 0–3: format version, 1; bit 4: null bitmap present; bit 5: wide ends; 6–7 zero
+//                            (bit 6: AbridgedRow.swift)
 //   1       2                n, the number of columns stored, little-endian
 //   3       ⌈n/8⌉            null bitmap, only if bit 4: bit i of byte i/8 set = column i is null
 //   …       F(n)             fixed section: the fixed-size columns in order, packed, little-endian (zero where null)
@@ -293,8 +294,9 @@ package struct RowLayout: Sendable {
   @usableFromInline let data: Int
   @usableFromInline let wide: Bool
 
-  @inlinable package init(_ bytes: Bytes, layout: RowLayout) throws(SQLError) {
-    guard bytes.count >= 3, bytes[0] & 0xcf == 1 else { throw RowView.damagedHeader(bytes) }
+  /// - Parameter flag: what its first byte has beside that of a whole row.
+  @inlinable package init(_ bytes: Bytes, layout: RowLayout, flag: UInt8 = 0) throws(SQLError) {
+    guard bytes.count >= 3, bytes[0] & 0xcf == 1 | flag else { throw RowView.damagedHeader(bytes) }
     let flags = bytes[0]
     let n = Int(bytes.load(1, as: UInt16.self))
     guard n < layout.fixedPrefix.count else { throw RowView.damagedHeader(bytes) }
@@ -344,6 +346,13 @@ package struct RowLayout: Sendable {
   }
 
   @inlinable @inline(__always) func variable(_ place: Int) throws(SQLError) -> Bytes {
+    let (start, end) = bounds(place)
+    guard start <= end, end <= bytes.count else { throw RowView.damagedEnds(place) }
+    return unsafe Bytes(start: bytes.start + start, count: end &- start)
+  }
+
+  /// Where the ends say that a variable column lies in the row.
+  @inlinable @inline(__always) func bounds(_ place: Int) -> (start: Int, end: Int) {
     let start: Int
     let end: Int
     if wide {
@@ -353,7 +362,6 @@ package struct RowLayout: Sendable {
       end = Int(bytes.load(ends &+ place &* 2, as: UInt16.self))
       start = place == 0 ? 0 : Int(bytes.load(ends &+ place &* 2 &- 2, as: UInt16.self))
     }
-    guard start <= end, data &+ end <= bytes.count else { throw RowView.damagedEnds(place) }
-    return unsafe Bytes(start: bytes.start + (data &+ start), count: end &- start)
+    return (data &+ start, data &+ end)
   }
 }

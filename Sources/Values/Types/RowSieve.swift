@@ -126,7 +126,7 @@
     return true
   }
 
-  /// Where the fixed section begins (RowCodec.swift) of a row that has all columns.
+  /// Where the fixed section begins (RowCodec.swift) of a row that has all columns, abridged or not.
   @inline(__always)
   private static func fixedSection(
     _ row: UnsafeRawBufferPointer, _ columnCount: Int, _ sizeBytes: Int
@@ -135,7 +135,7 @@
     let flags = unsafe start.load(as: UInt8.self)
     let stored = Int(UInt16(littleEndian: unsafe start.loadUnaligned(fromByteOffset: 1, as: UInt16.self)))
     let offset = 3 &+ Int(flags >> 4 & 1) &* ((columnCount &+ 7) >> 3)
-    guard flags & 0xcf == 1, stored == columnCount, offset &+ sizeBytes <= row.count else { return nil }
+    guard flags & 0x8f == 1, stored == columnCount, offset &+ sizeBytes <= row.count else { return nil }
     return unsafe (start + offset, flags & 0x10 != 0)
   }
 

@@ -32,7 +32,7 @@ import Testing
       session.lines("EXPLAIN (COSTS OFF) SELECT * FROM numbered WHERE state = 1").contains("Seq Scan on numbered"))
   }
 
-  /// Rows beyond 2 KiB are in no sample. That does not make them alike, nor like the few short ones.
+  /// Rows beyond 2 KiB are abridged in a sample. That does not make them alike, nor like the few short ones.
   @Test(arguments: [0, 30], ["", "SELECT count(body) FROM documents", "ANALYZE documents"])
   func longRowsAreFoundByTheirIndex(short: Int, _ learning: String) throws {
     let test = try TestSQL()

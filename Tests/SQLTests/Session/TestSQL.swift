@@ -23,6 +23,7 @@ final class TestSQL {
   ) throws {
     var options = EngineOptions()
     options.background = background
+    options.tables.abridger = KeySpace.abridger
     let disk = disk ?? SimulatedDisk(seed: 1)
     try disk.createDirectory(path)
     engine = try Engine.open(path, disk: disk, options: options)

@@ -11,6 +11,7 @@ import Testing
     var random = SeededRandomness(seed: seed)
     var options = StoreHarness.tinyOptions()
     options.table.tableSizeBytes = 1500
+    options.table.abridger = AbridgementTests.abridger
     var harness = try StoreHarness(SimulatedDisk(seed: seed), options)
     for _ in 0..<4 {
       harness.write(6, &random, spread: 60)
@@ -158,7 +159,7 @@ import Testing
     let footerSum = crc32c(Array(footer.prefix(124)))
     for index in 0..<4 { footer[124 + index] = UInt8(truncatingIfNeeded: footerSum >> (8 * UInt32(index))) }
     disk2.damage(table, at: size - 128, with: footer)
-    #expect(throws: StorageError.unsupportedFormat(path: table, found: 7, supported: 1)) {
+    #expect(throws: StorageError.unsupportedFormat(path: table, found: 7, supported: 2)) {
       _ = try TableStore.open("/db", disk: disk2, options: harness.options)
     }
   }

@@ -507,7 +507,7 @@ extension DefinitionRunner {
     if table.checks.contains(where: { $0.isValidated && proves($0.expression.tree) }) {
       return try change(name, table) { $0.notNull = true }
     }
-    try forEachRow(table) { (row, _) throws(SQLError) in
+    try forEachRow(table, reading: [column.place]) { (row, _) throws(SQLError) in
       if row[column.place].isNull {
         throw SQLError(
           .notNullViolation, "column \"\(column.name)\" of relation \"\(table.name)\" contains null values",

@@ -12,7 +12,7 @@ internal import Values
 extension DefinitionRunner {
   private static let firstPatienceNanoseconds: UInt64 = 20_000_000
   /// So many changed rows may be left for the time when writers wait.
-  private static let fewRows = 2000
+  static let fewRows = 2000
 
   /// Keeps other definitions away from the tables, and takes a fresh snapshot. False, and nothing is done, where there can be none,
   /// or where nobody else writes.

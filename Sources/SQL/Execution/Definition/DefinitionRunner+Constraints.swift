@@ -361,7 +361,7 @@ extension DefinitionRunner {
     let bound = try session.makeBinder().rowCondition(check.expression.tree, table, .check)
     let test = try CompiledExpression(bound.withoutPositions)
     let (_, evaluator) = try makeEvaluator()
-    try forEachRow(table) { (row, _) throws(SQLError) in
+    try forEachRow(table, reading: bound.columnsUsed.sorted()) { (row, _) throws(SQLError) in
       evaluator.arena.reset()
       let result = unsafe try test.value(row.frame, &evaluator.context)
       guard result.isNull || result.bool else {
@@ -517,7 +517,7 @@ extension DefinitionRunner {
     let rule = CheckRule(.reference(table, key))
     let session = self.session
     let transaction = self.transaction
-    try forEachRow(table) { (row, _) throws(SQLError) in
+    try forEachRow(table, reading: key.columns.map { $0 - 1 }) { (row, _) throws(SQLError) in
       let values = key.columns.map { row[$0 - 1] }
       let nulls = values.filter(\.isNull).count
       if nulls == values.count || (nulls > 0 && !key.matchFull) { return }

@@ -273,24 +273,33 @@ final class DefinitionRunner {
   }
 
   /// Calls `body` with every row of `table` and its key.
+  ///
+  /// - Parameter places: the columns that it reads; nil for all.
   func forEachRow(
-    _ table: TableDescriptor, _ body: (ValueBuffer, Bytes) throws(SQLError) -> Void
+    _ table: TableDescriptor, reading places: [Int]? = nil, _ body: (ValueBuffer, Bytes) throws(SQLError) -> Void
   ) throws(SQLError) {
-    let transaction = self.transaction
+    let (transaction, abridged, arena) = (
+      self.transaction, AbridgedReading(isOn: places != nil), Arena(initialBytes: 256)
+    )
     let cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow)
+      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow, abridged: abridged)
     }
     defer { cursor.close() }
     let row = ValueBuffer(table.columns.count)
-    let decoder = RowDecoder(table.layout, columns: Array(0..<row.count))
+    let decoder = RowDecoder(table.layout, columns: places?.filter { $0 < row.count } ?? Array(0..<row.count))
     let rows = RowBatch()
     while true {
       let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: rows, withKeys: true) }
       guard count > 0 else { return }
       for index in 0..<count {
         try session.checkInterrupt()
-        unsafe try decoder.decode(Bytes(rows.value(index)), into: row.base)
-        try body(row, unsafe Bytes(rows.key(index)))
+        let key = unsafe Bytes(rows.key(index))
+        if unsafe try !decoder.decodeUncut(Bytes(rows.value(index)), into: row.base) {
+          abridged.isOn = false
+          arena.reset()
+          unsafe try decoder.decode(arena.copy(transaction.wholeRow(key, of: cursor)), into: row.base)
+        }
+        try body(row, key)
       }
     }
   }

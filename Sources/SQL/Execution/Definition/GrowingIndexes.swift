@@ -11,6 +11,7 @@ internal import Values
 // 1. After each step the entries are exactly those of one snapshot's rows. So a duplicate is one that the table really had.
 // 2. All old entries of a step go before any new one comes: rows may have exchanged their keys.
 // 3. It is one transaction: a build that fails, or whose server dies, leaves nothing.
+// 4. Where much has changed a step fills the index anew, so none takes much longer than a plain build.
 
 /// The entries of one table's indexes that are their transaction's own.
 final class GrowingIndexes {
@@ -23,6 +24,10 @@ final class GrowingIndexes {
   private let evaluator: EvaluatingSource
   /// Whose rows have their entries, once they are filled in.
   private var view: ReadView
+  /// The rows when it was last filled.
+  private var filledCount = 0
+  /// About so many rows are filled in while one is caught up with.
+  private static let rowsPerChange = 8
 
   init(_ indexes: [IndexDescriptor], of table: TableDescriptor, _ runner: DefinitionRunner) throws(SQLError) {
     (self.table, self.runner) = (table, runner)
@@ -36,17 +41,29 @@ final class GrowingIndexes {
 
   /// Writes the entries of the rows that are there. Before the transaction takes another snapshot.
   func fill() throws(SQLError) {
+    filledCount = 0
     try changeEntries(isErasing: false) { (take) throws(SQLError) in
-      try runner.forEachRow(table) { (row, key) throws(SQLError) in try take(row, key, nil) }
+      try runner.forEachRow(table, reading: Set(indexes.flatMap(\.sources)).sorted()) { (row, key) throws(SQLError) in
+
+        filledCount += 1
+        try take(row, key, nil)
+      }
     }
   }
 
-  /// Goes on to the newest snapshot; returns how many rows have gone or come.
+  /// Goes on to the newest snapshot; returns about how many rows have gone or come.
   func catchUp() throws(SQLError) -> Int {
     try runner.session.freshSnapshot()
     let (old, new) = (view, try sqlErrors { () throws(TransactionError) in try ReadView(runner.transaction) })
     let keys = try sqlErrors { () throws(TransactionError) in
       try new.keysWritten(in: KeySpace.range(table.storage), since: old)
+    }
+    view = new
+    guard let keys, keys.count <= max(filledCount / Self.rowsPerChange, DefinitionRunner.fewRows) else {
+      old.close()
+      for index in indexes { try runner.deleteAll(index.descriptor.storage) }
+      try fill()
+      return keys.map { 2 * $0.count } ?? 2 * filledCount
     }
     var count = 0
     try changeEntries(isErasing: true) { (take) throws(SQLError) in
@@ -55,7 +72,6 @@ final class GrowingIndexes {
     try changeEntries(isErasing: false) { (take) throws(SQLError) in
       count += try forEachRow(of: new, notIn: old, among: keys, take)
     }
-    view = new
     return count
   }
 
@@ -79,9 +95,7 @@ final class GrowingIndexes {
   }
 
   /// Shows the rows that the other view lacks, or has otherwise, and returns how many.
-  ///
-  /// - Parameter keys: nil for the whole table.
-  private func forEachRow(of view: ReadView, notIn other: ReadView, among keys: [[UInt8]]?, _ take: RowTaker)
+  private func forEachRow(of view: ReadView, notIn other: ReadView, among keys: [[UInt8]], _ take: RowTaker)
     throws(SQLError) -> Int
   {
     let (transaction, arena) = (runner.transaction, Arena())
@@ -105,15 +119,7 @@ final class GrowingIndexes {
       try take(row, key, version == nil ? nil : otherRow)
       count += 1
     }
-    if let keys {
-      for key in keys { try Bytes.with(key) { (key) throws(SQLError) in try compare(key, try stored(key, view)) } }
-      return count
-    }
-    let cursor = try read(view) { () throws(TransactionError) in
-      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow)
-    }
-    defer { cursor.close() }
-    while try read(view, cursor.next) { unsafe try compare(Bytes(cursor.key), Bytes(cursor.value)) }
+    for key in keys { try Bytes.with(key) { (key) throws(SQLError) in try compare(key, try stored(key, view)) } }
     return count
   }
 }
