@@ -321,14 +321,26 @@ package enum TypeCodec {
 
   static let hexDigits = [UInt8]("0123456789abcdef".utf8)
 
+  /// The eight digits of four bytes, lowest first.
+  @inline(__always)
+  private static func hexWord(_ bytes: UInt32) -> UInt64 {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let pairs = (UInt64(bytes) | UInt64(bytes) << 16) & 0x0000_ffff_0000_ffff
+    let spread = (pairs | pairs << 8) & 0x00ff_00ff_00ff_00ff
+    let digits = (spread >> 4 | spread << 8) & (15 &* ones)
+    // From ten on, six more carry into the fifth bit: those are letters.
+    return digits &+ 48 &* ones &+ 39 &* ((digits &+ 6 &* ones) >> 4 & ones)
+  }
+
   static func writeBytea(_ bytes: Bytes, hex: Bool, into buffer: inout ByteBuffer) {
     if hex {
       buffer.reserve(2 + 2 * bytes.count)
       buffer.append("\\x" as StaticString)
-      for byte in bytes {
-        buffer.append(hexDigits[Int(byte >> 4)])
-        buffer.append(hexDigits[Int(byte & 15)])
+      let words = bytes.count & ~3
+      for place in stride(from: 0, to: words, by: 4) {
+        buffer.append(little: hexWord(bytes.load(place, as: UInt32.self)))
       }
+      for byte in bytes.dropFirst(words) { buffer.append(little: UInt16(truncatingIfNeeded: hexWord(UInt32(byte)))) }
       return
     }
     for byte in bytes {
