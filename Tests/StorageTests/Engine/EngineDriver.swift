@@ -34,7 +34,6 @@ final class EngineDriver {
     options.tables.blockSizeBytes = 256
     options.tables.indexBlockSizeBytes = 256
     options.tables.restartInterval = 3
-    options.tables.abridger = AbridgementTests.abridger
     options.tables.tableSizeBytes = 2 << 10
     options.compaction.baseLevelSizeBytes = 8 << 10
     options.compaction.level0Sublevels = 2
