@@ -116,7 +116,7 @@ package import Syntax
   private static func possibleBounds(_ row: Bytes) -> [Int] {
     let (count, width) = (Int(row.load(1, as: UInt16.self)), row[0] & 0x20 != 0 ? 4 : 2)
     let fixed = 3 + (row[0] & 0x10 != 0 ? (count + 7) / 8 : 0)
-    // No column takes more than 16 bytes before the data (`StorageClass.fixed16`). A row that is no longer than that may have no ends at all.
+    // No column takes more than 16 bytes before the data (`StorageClass.fixed16`). A row within that size may have no ends at all.
     let latest = fixed + 16 * count
     guard count > 0, latest < row.count else { return [] }
     func end(before place: Int) -> Int {
