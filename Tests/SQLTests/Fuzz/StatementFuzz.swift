@@ -17,6 +17,8 @@ enum StatementFuzz {
     "unrecognized objtype abbreviation", "expected 2-element int8 array", "tsvector_update_trigger: must be fired",
   ]
 
+  private static let limits = "SET statement_timeout = '2s'; SET lock_timeout = '1s'; SET work_mem = '32MB'"
+
   /// Runs `count` statements from the seed. A trap ends the process, after `Witness` has named the statement in `report`.
   static func run(seed: UInt64, count: Int, report: String) throws {
     Witness.install(report)
@@ -28,14 +30,13 @@ enum StatementFuzz {
       if number % 400 == 0 || session == nil {
         let test = try TestSQL()
         let fresh = test.session()
-        for statement in ["SET statement_timeout = '2s'", "SET lock_timeout = '1s'", "SET work_mem = '32MB'"] {
-          try fresh.execute(statement, Discard())
-        }
         for statement in HostileStatements.schema { try fresh.execute(statement, Discard()) }
         if generator == nil { generator = HostileStatements(seed: seed, test.database.registry) }
         session = fresh
       }
       let text = number % 4 == 3 ? scripts.statement() : generator!.statement()
+      // Each time: RESET ALL and DISCARD ALL are among the statements.
+      try session!.execute(limits, Discard())
       Witness.watch(text, "seed \(seed), statement \(number)")
       do throws(SQLError) {
         try session!.execute(text, Discard())
