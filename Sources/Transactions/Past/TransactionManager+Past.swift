@@ -16,7 +16,7 @@ struct KnownTimes {
   var times = VersionTimes()
   /// Whether those that were written down are among them.
   var isComplete = false
-  /// What was newest when a time was written down last: the row itself.
+  /// Up to where no time is left to be written down.
   var written = Version.zero
 }
 
@@ -64,7 +64,7 @@ extension TransactionManager {
     }
   }
 
-  private func writtenTimes() throws(TransactionError) -> [VersionTimes.Mark] {
+  package func writtenTimes() throws(TransactionError) -> [VersionTimes.Mark] {
     var options = TransactionOptions(isReadOnly: true)
     options.isLocal = true
     let reading = try begin(options)
@@ -95,8 +95,10 @@ extension TransactionManager {
     try write(last, forgettingBefore: start)
   }
 
-  private func write(_ mark: VersionTimes.Mark, forgettingBefore start: UInt64) throws(TransactionError) {
+  /// Writes down a mark that was the last a moment ago.
+  package func write(_ mark: VersionTimes.Mark, forgettingBefore start: UInt64) throws(TransactionError) {
     var options = TransactionOptions()
+    options.isolation = .readCommitted
     options.givesWay = false
     let transaction = try begin(options)
     defer { transaction.rollback() }
@@ -107,7 +109,9 @@ extension TransactionManager {
     value.append(integer: mark.version.rawValue)
     try transaction.put(Self.key(mark.time), value.bytes)
     let version = try transaction.commit(durable: false)
-    known.withLock { $0.written = version ?? mark.version }
+    // The row itself needs no time, but what was committed between the mark and it does.
+    let next = mark.version.advanced(by: 1)
+    known.withLock { $0.written = version == next ? next : mark.version }
   }
 
   private static func key(_ time: UInt64) -> [UInt8] {
