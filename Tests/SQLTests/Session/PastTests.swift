@@ -1,6 +1,9 @@
+import Encoding
 import SQL
+import Storage
 import Syntax
 import Testing
+import Transactions
 
 /// AS OF: SQLSession+Past.swift.
 @Suite struct PastTests {
@@ -32,6 +35,16 @@ import Testing
     #expect(session.lines("SELECT count(*) FROM t AS OF SYSTEM TIME \(version)") == ["count", "2"])
     #expect(session.lines("SELECT count(*) FROM t AS OF SYSTEM TIME interval '-1 us'") == ["count", "0"])
     #expect(session.lines("SELECT count(*) FROM t AS OF SYSTEM TIME '-1 us'") == ["count", "0"])
+  }
+
+  @Test func aCommitBetweenAMarkAndItsWritingGetsATime() throws {
+    let (test, session, _) = try story()
+    let mark = VersionTimes.Mark(time: test.manager.pastReference, version: test.engine.visibleVersion)
+    _ = session.lines("INSERT INTO t VALUES (3)")
+    try test.manager.write(mark, forgettingBefore: 0)
+    // One more is written, and then a database at rest stays so.
+    for _ in 0..<3 { try test.manager.keepHistory(.max) }
+    #expect(try test.manager.writtenTimes().map(\.version) == [mark.version, mark.version.advanced(by: 2)])
   }
 
   @Test func aTransactionIsReadAtATime() throws {
