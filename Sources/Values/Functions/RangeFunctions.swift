@@ -55,30 +55,36 @@ extension FunctionRegistry {
   }
 
   private mutating func addRangeTests() {
-    typealias Test = @Sendable (RangeSet, RangeSet) -> Bool
+    typealias Test = @Sendable (Value, Value) throws(SQLError) -> Bool
+    func ofSets(_ test: @escaping @Sendable (RangeSet, RangeSet) -> Bool) -> Test {
+      { (a, b) throws(SQLError) in test(try RangeSet(a), try RangeSet(b)) }
+    }
     let tests: [(String, String?, Test)] = [
-      ("&&", "&&", { $0.overlaps($1) }), ("@>", "<@", { $0.contains($1) }), ("<@", "@>", { $1.contains($0) }),
-      ("<<", ">>", { $0.isBefore($1) }), (">>", "<<", { $1.isBefore($0) }), ("&<", nil, { $0.endsWithin($1) }),
-      ("&>", nil, { $0.beginsWithin($1) }), ("-|-", "-|-", { $0.touches($1) }),
+      ("&&", "&&", { (a, b) throws(SQLError) in try RangeView(a).overlaps(RangeView(b)) }),
+      ("@>", "<@", { (a, b) throws(SQLError) in try RangeView(a).contains(RangeView(b)) }),
+      ("<@", "@>", { (a, b) throws(SQLError) in try RangeView(b).contains(RangeView(a)) }),
+      ("<<", ">>", ofSets { $0.isBefore($1) }), (">>", "<<", ofSets { $1.isBefore($0) }),
+      ("&<", nil, ofSets { $0.endsWithin($1) }), ("&>", nil, ofSets { $0.beginsWithin($1) }),
+      ("-|-", "-|-", ofSets { $0.touches($1) }),
     ]
     let kinds: [TypeID] = [.anyrange, .anymultirange]
     for (name, commutator, test) in tests {
       for left in kinds {
         for right in kinds {
           infix(name, left, right, .bool, commutator: commutator) { (a, _) throws(SQLError) in
-            Value(test(try RangeSet(a[0]), try RangeSet(a[1])))
+            Value(try test(a[0], a[1]))
           }
         }
       }
     }
     for kind in kinds {
       infix("@>", kind, .anyelement, .bool, commutator: "<@") { (a, _) throws(SQLError) in
-        Value(try RangeSet(a[0]).contains(a[1]))
+        Value(try RangeView(a[0]).contains(a[1]))
       }
       infix("<@", .anyelement, kind, .bool, commutator: "@>") { (a, _) throws(SQLError) in
-        Value(try RangeSet(a[1]).contains(a[0]))
+        Value(try RangeView(a[1]).contains(a[0]))
       }
-      scalar("isempty", [kind], .bool) { (a, _) throws(SQLError) in Value(try RangeSet(a[0]).spans.isEmpty) }
+      scalar("isempty", [kind], .bool) { (a, _) throws(SQLError) in Value(try RangeView(a[0]).count == 0) }
     }
   }
 
@@ -128,8 +134,7 @@ extension FunctionRegistry {
       for isLower in [true, false] {
         let name = isLower ? "lower" : "upper"
         let end: @Sendable (Value) throws(SQLError) -> RangeEnd? = { (value) throws(SQLError) in
-          let set = try RangeSet(value)
-          return isLower ? set.first : set.last
+          try RangeView(value).end(isLower: isLower)
         }
         scalar(name, [kind], .anyelement) { (a, _) throws(SQLError) in try end(a[0])?.value ?? .null }
         scalar("\(name)_inc", [kind], .bool) { (a, _) throws(SQLError) in Value(try end(a[0])?.isInclusive == true) }

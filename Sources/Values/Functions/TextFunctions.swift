@@ -84,7 +84,9 @@ extension FunctionRegistry {
       }
     }
     scalar("ascii", [.text], .int4) { (a, _) throws(SQLError) in
-      Value(a[0].bytes.isEmpty ? 0 : Int(a[0].bytes.string.unicodeScalars.first?.value ?? 0))
+      Value(
+        a[0].bytes.isEmpty
+          ? 0 : Int(a[0].bytes.prefix(min(4, a[0].bytes.count)).string.unicodeScalars.first?.value ?? 0))
     }
     scalar("chr", [.int4], .text) { (a, c) throws(SQLError) in
       let code = a[0].int

@@ -51,15 +51,14 @@ enum WidthBucket {
     guard view.dimensions <= 1 else {
       throw SQLError(SQLState(rawValue: "2202E"), "thresholds must be one-dimensional array")
     }
-    let values = try view.values
-    guard !values.contains(where: \.isNull) else {
+    if view.mayHaveNulls, try view.values.contains(where: \.isNull) {
       throw SQLError(SQLState(rawValue: "22004"), "thresholds array must not contain NULLs")
     }
     guard let order = ValueOrder(view.element) else { return .null }
-    var (low, high) = (0, values.count)
+    var (low, high) = (0, view.count)
     while low < high {
       let middle = (low + high) / 2
-      if order.compare(x, values[middle]) < 0 { high = middle } else { low = middle + 1 }
+      if order.compare(x, try view.value(middle)) < 0 { high = middle } else { low = middle + 1 }
     }
     return Value(low)
   }

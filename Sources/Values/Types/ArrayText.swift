@@ -225,7 +225,8 @@ enum ArrayText {
   }
 
   private static func appendQuoted(_ text: Bytes, _ delimiter: UInt8, _ buffer: inout ByteBuffer) {
-    var needsQuotes = text.isEmpty || (text.count == 4 && text.string.lowercased() == "null")
+    var needsQuotes =
+      text.isEmpty || (text.count == 4 && text[0] | 0x20 == UInt8(ascii: "n") && text.string.lowercased() == "null")
     for byte in text {
       switch byte {
       case 0x22, 0x5c, 0x7b, 0x7d, delimiter: needsQuotes = true

@@ -136,6 +136,7 @@ package struct ArrayView {
     }
   }
 
+  var mayHaveNulls: Bool { bitmap != 0 }
   private var isPlain: Bool { dimensions == 1 && bitmap == 0 }
 
   /// PostgreSQL's array_cmp: elements, then the number of them, then the dimensions.

@@ -146,20 +146,9 @@ struct RangeSet {
 
   /// Reads a range or a multirange.
   init(_ value: Value) throws(SQLError) {
-    let bytes = value.bytes
-    guard bytes.count >= 8, let type = RangeType.of(TypeID(bytes.load(0, as: UInt32.self))) else {
-      throw RangeSet.damaged()
-    }
-    self.type = type
-    spans = []
-    // An array begins as a range does: with a range type as that of its elements, and then the number of dimensions.
-    if bytes[7] == RangeSet.mark {
-      if let span = try RangeSet.span(bytes, type) { spans.append(span) }
-      return
-    }
-    for item in try ArrayView(bytes).values {
-      if let span = try RangeSet.span(item.bytes, type) { spans.append(span) }
-    }
+    let view = try RangeView(value)
+    type = view.type
+    spans = try (0..<view.count).map(view.span)
   }
   init(_ type: RangeType, _ spans: [Span]) {
     self.type = type
@@ -167,12 +156,12 @@ struct RangeSet {
   }
 
   /// Tells a range from an array of ranges, whose byte there is zero.
-  private static let mark: UInt8 = 0x52
+  static let mark: UInt8 = 0x52
   private enum Flag {
     static let (empty, lowerIn, upperIn, noLower, noUpper): (UInt8, UInt8, UInt8, UInt8, UInt8) = (1, 2, 4, 8, 16)
   }
 
-  private static func span(_ bytes: Bytes, _ type: RangeType) throws(SQLError) -> Span? {
+  static func span(_ bytes: Bytes, _ type: RangeType) throws(SQLError) -> Span? {
     guard bytes.count >= 8 else { throw damaged() }
     let flags = bytes[4]
     if flags & Flag.empty != 0 { return nil }
@@ -212,6 +201,11 @@ struct RangeSet {
 
   /// One span, or none, as a range.
   static func range(_ span: Span?, _ type: RangeType, _ arena: Arena) -> Value {
+    if let span, !type.storage.isSized, !span.lower.isInfinite, !span.upper.isInfinite {
+      let head = Int64(type.id.rawValue) | Int64(flags(span)) << 32 | Int64(mark) << 56
+      let words = (head.littleEndian, span.lower.value.int.littleEndian, span.upper.value.int.littleEndian)
+      return unsafe withUnsafeBytes(of: words) { Value(arena.copy(unsafe Bytes($0))) }
+    }
     var buffer = ByteBuffer(capacity: 32)
     buffer.append(little: type.id.rawValue)
     buffer.append(flags(span))
@@ -245,24 +239,6 @@ struct RangeSet {
 
   var first: RangeEnd? { spans.first?.lower }
   var last: RangeEnd? { spans.last?.upper }
-
-  func overlaps(_ other: RangeSet) -> Bool { !intersection(other).spans.isEmpty }
-
-  func contains(_ other: RangeSet) -> Bool {
-    var at = 0
-    for span in other.spans {
-      while at < spans.count, type.compare(spans[at].upper, span.upper) < 0 { at += 1 }
-      guard at < spans.count, type.compare(spans[at].lower, span.lower) <= 0 else { return false }
-    }
-    return true
-  }
-
-  func contains(_ value: Value) -> Bool {
-    spans.contains { span in
-      type.compare(span.lower, RangeEnd(value, isInclusive: true, isLower: true)) <= 0
-        && type.compare(span.upper, RangeEnd(value, isInclusive: true, isLower: false)) >= 0
-    }
-  }
 
   func isBefore(_ other: RangeSet) -> Bool {
     guard let last, let first = other.first else { return false }
