@@ -10,7 +10,7 @@ internal import Values
 // When groups need more than work_mem, no new ones are added: rows of keys that are not there yet are set aside in partitions
 // by the keys' hash (PartitionedRows.swift). When the input is over, the groups are given, and each partition is grouped like
 // an input of its own. Rows of a group are either all in its states, or all in one partition. What the arguments of DISTINCT
-// and ORDER BY need beyond work_mem is sorted on disk (AggregateParts.swift).
+// and ORDER BY need beyond work_mem is sorted on disk (BufferedRows.swift).
 
 /// GROUP BY and aggregates.
 @safe
@@ -116,7 +116,7 @@ final class AggregateSource: EvaluatingSource {
     stateArena.reset()
     unsafe nextCheckBytes = 1 << 20
     unsafe hashes.removeAll(keepingCapacity: true)
-    for runner in runners { runner.removeBuffers() }
+    for runner in runners { runner.buffered?.removeAll() }
   }
 
   // MARK: Groups
@@ -133,9 +133,6 @@ final class AggregateSource: EvaluatingSource {
     let group = states.add()
     for runner in runners {
       unsafe runner.function.initialize(states[group] + runner.stateOffset)
-      if runner.isBuffered {
-        runner.buffers.append(BufferedRows(width: runner.arguments.count + runner.orderKeys.count))
-      }
     }
     return group
   }
@@ -195,7 +192,7 @@ final class AggregateSource: EvaluatingSource {
   private var usedBytes: Int {
     var bytes =
       unsafe keyStore.usedBytes + states.usedBytes + stateArena.reservedBytes + (table.count + hashes.count) * 4
-    for runner in runners where runner.isBuffered { bytes += runner.bufferedBytes }
+    for runner in runners { bytes += runner.buffered?.usedBytes ?? 0 }
     return bytes
   }
 
@@ -206,8 +203,8 @@ final class AggregateSource: EvaluatingSource {
       isRollingUp = false
       return
     }
-    for runner in runners where runner.isBuffered && (usedBytes > limit || runner.bufferedBytes > limit / 16) {
-      try runner.spillBuffers { () throws(SQLError) in try self.state.services.temporaryFile() }
+    for rows in runners.compactMap(\.buffered) where rows.usedBytes > min(limit, usedBytes) / (4 * runners.count) {
+      try rows.spill { () throws(SQLError) in try self.state.services.temporaryFile() }
     }
     if spill == nil, strategy == .hashed, level < PartitionedRows.mostLevels, states.count > 0 {
       spill = PartitionedRows(
@@ -356,27 +353,16 @@ final class AggregateSource: EvaluatingSource {
       runner.values[index] = value
     }
     if hasNull, runner.function.isStrict { return }
-    if runner.isBuffered { return try buffer(runner, group) }
+    if let rows = runner.buffered { return try buffer(runner, rows, group) }
     try unsafe runner.function.accumulate(
       state, Arguments(runner.values.pointer, count: runner.arguments.count), &context)
   }
 
-  private func buffer(_ runner: AggregateRunner, _ group: Int) throws(SQLError) {
-    let buffer = runner.buffers[group]
-    // Under an ORDER BY of their own rows may differ where arguments do not.
-    if runner.isDistinct, runner.orderKeys.isEmpty, !buffer.isNew(runner.values, runner.orders) { return }
-    let store = buffer.store
-    let row = store.addRow()
-    for index in runner.arguments.indices {
-      store.set(row, index, runner.values[index])
-      runner.bufferedBytes += 24 + runner.values[index].bytes.count
+  private func buffer(_ runner: AggregateRunner, _ rows: BufferedRows, _ group: Int) throws(SQLError) {
+    for index in runner.orderKeys.indices {
+      rows.row[runner.arguments.count + index] = unsafe try runner.orderKeys[index].value(frame, &context)
     }
-    for (index, key) in runner.orderKeys.enumerated() {
-      let value = unsafe try key.value(frame, &context)
-      store.set(row, runner.arguments.count + index, value)
-      runner.bufferedBytes += 24 + value.bytes.count
-    }
-    if row & 0xfff == 0xfff || store.hasGrown {
+    if rows.add(to: group), rows.store.count & 0xfff == 0 || rows.store.hasGrown {
       try state.services.checkInterrupt()
       try checkMemory()
     }
@@ -384,7 +370,7 @@ final class AggregateSource: EvaluatingSource {
 
   private func drain(_ runner: AggregateRunner, _ group: Int) throws(SQLError) {
     let start = unsafe states[group] + runner.stateOffset
-    try runner.drain(group) { (arguments) throws(SQLError) in
+    try runner.buffered?.drain(group) { (arguments) throws(SQLError) in
       try unsafe runner.function.accumulate(start, arguments, &self.context)
     }
   }
@@ -525,7 +511,7 @@ final class AggregateSource: EvaluatingSource {
     try StatementMemory.require(stateArena.reservedBytes)
     let start = unsafe states[group]
     for runner in runners {
-      if runner.isBuffered { try drain(runner, group) }
+      if runner.buffered != nil { try drain(runner, group) }
       frame[runner.slot] = try unsafe runner.function.finish(start + runner.stateOffset, &context)
     }
     keyStore.load(group, frame, keySlots)

@@ -175,8 +175,9 @@ final class RowStore {
   }
   func checkLimit(_ what: String) throws(SQLError) {
     guard usedBytes > limitBytes else { return }
+    let limit = limitBytes < 1 << 20 ? "\(limitBytes >> 10) KiB" : "\(limitBytes >> 20) MiB"
     throw SQLError(
-      .outOfMemory, "\(what) needs more than work_mem (\(limitBytes >> 20) MiB)",
+      .outOfMemory, "\(what) needs more than work_mem (\(limit))",
       hint: "Raise work_mem for this session, or make the query read fewer rows.")
   }
 }
@@ -228,6 +229,7 @@ struct KeyOrder {
       }
     case .bool: word = value.bool ? 2 : 1
     case .numeric: word = UInt64(bitPattern: Numeric.orderPrefix(value)) ^ (1 << 63)
+    case .interval: word = UInt64(bitPattern: Int64(clamping: Interval(value).comparable)) ^ (1 << 63)
     default: return 1 << 63
     }
     if descending { word = ~word }

@@ -23,6 +23,9 @@ final class WindowSource: EvaluatingSource {
     var stateBytes = 0
     /// Where the frame's start moves.
     var sliding: SlidingAggregate?
+    /// The frame of the row before; and the value over it, from its second row on.
+    var last: (rows: Range<Int>, value: Value?)?
+    lazy var arena = Arena(initialBytes: 64)
     init(_ item: WindowNode.Item, firstColumn: Int) throws(SQLError) {
       slot = item.slot
       kind = item.call.function
@@ -192,7 +195,10 @@ final class WindowSource: EvaluatingSource {
     guard store.count > 0 else { return false }
     stateArena.reset()
     running = Array(repeating: (-1, -1), count: calls.count)
-    for call in calls { call.sliding?.reset() }
+    for call in calls {
+      call.sliding?.reset()
+      call.last = nil
+    }
     return true
   }
 
@@ -357,8 +363,19 @@ final class WindowSource: EvaluatingSource {
   private func aggregate(
     _ function: AggregateFunction, _ call: Call, _ number: Int, _ offset: Int
   ) throws(SQLError) -> Value {
-    let memory = unsafe stateMemory + offset
     let (start, end) = bounds(row)
+    let isSame = call.last?.rows == start..<end && window.frame.exclusion == nil
+    if isSame, let known = call.last?.value { return known }
+    let value = try compute(function, call, number, offset, from: start, to: end)
+    if isSame { call.arena.reset() }
+    call.last = (start..<end, isSame ? value.copied(into: call.arena) : nil)
+    return value
+  }
+
+  private func compute(
+    _ function: AggregateFunction, _ call: Call, _ number: Int, _ offset: Int, from start: Int, to end: Int
+  ) throws(SQLError) -> Value {
+    let memory = unsafe stateMemory + offset
     if let sliding = call.sliding, end - start > WindowSource.narrowFrame {
       return unsafe try sliding.value(over: start..<end, &context) { (other, state, context) throws(SQLError) in
         try unsafe add(other, to: state, function, call, &context)

@@ -50,7 +50,7 @@ extension Planner {
     var child = plan(input, needed: inner, limit: expected)
     // Of a sort only the first rows are wanted. One that goes group by group may have them before it has read all.
     if ties == nil, let count, case .sort(let below, let keys, let saved, let presorted) = child.kind,
-      case let rows = max(below.rows, 2),
+      case let rows = max(below.rows, 2), Self.suitsHeap(expected ?? 0, of: rows),
       case let cost = below.cost + rows * max(2, expected ?? 100).logarithm * Cost.compare * 0.5,
       presorted == 0 || cost < child.startup + (child.cost - child.startup) * min(1, (expected ?? rows) / rows)
     {
@@ -179,6 +179,9 @@ extension Planner {
     for key in keys { product *= distinctValues(key) ?? max(1, rows.squareRoot() * 10) }
     return max(1, min(rows, product))
   }
+
+  /// A heap of a good part of the rows is slower than to sort them all, and cannot go to disk.
+  private static func suitsHeap(_ wanted: Double, of rows: Double) -> Bool { wanted <= max(5000, rows / 16) }
 
   /// Whether equal keys come together: the first columns of the order are the keys, in any order.
   private func isGrouped(_ order: [SortKey], _ keys: [SortKey]) -> Bool {

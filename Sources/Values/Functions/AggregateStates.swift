@@ -193,9 +193,7 @@ struct GrowingValues: BitwiseCopyable {
 
   mutating func append(_ value: Value, _ arena: Arena) throws(SQLError) {
     count += 1
-    var copy = value
-    let bytes = unsafe withUnsafeBytes(of: &copy) { arena.copy(unsafe Bytes($0)) }
-    try storage.append(bytes, arena)
+    unsafe try withUnsafeBytes(of: value) { (bytes) throws(SQLError) in try storage.append(unsafe Bytes(bytes), arena) }
   }
 
   var values: [Value] {
