@@ -155,9 +155,25 @@ extension Binder {
   func recursions(around id: Int) -> Set<Int> {
     if let known = commonTables[id].recursions { return known }
     guard case .query(let query) = commonTables[id].body else { return [] }
+    let found = recursions(around: query)
+    commonTables[id].recursions = found
+    return found
+  }
+
+  /// The same of any query, with the subqueries in it.
+  func recursions(around query: BoundQuery) -> Set<Int> {
+    guard !commonTables.isEmpty else { return [] }
     var read: Set<Int> = []
     var own: Set<Int> = []
+    func note(_ expression: TypedExpression) {
+      _ = expression.contains { part in
+        if case .subplan(let id, _) = part.node { read.formUnion(recursions(aroundSubquery: id)) }
+        return false
+      }
+    }
+    for column in query.columns { note(column.expression) }
     query.plan.forEachNode { node in
+      node.expressions.forEach(note)
       switch node {
       case .working(let recursion, _): read.insert(recursion)
       case .common(let other, _, _): read.formUnion(recursions(around: other))
@@ -165,8 +181,14 @@ extension Binder {
       default: break
       }
     }
-    commonTables[id].recursions = read.subtracting(own)
     return read.subtracting(own)
+  }
+
+  func recursions(aroundSubquery id: Int) -> Set<Int> {
+    if let known = subqueries[id].recursions { return known }
+    let found = recursions(around: subqueries[id].query)
+    subqueries[id].recursions = found
+    return found
   }
 
   /// The slots that `expression` reads, those of its subqueries included.

@@ -264,6 +264,8 @@ package struct BoundSubquery: Sendable {
   package var type: SQLType
   /// Slots that the subquery reads and does not produce: empty if it is computed once for the statement.
   package var outer: [FrameSlot]
+  /// The recursions around of which it reads the last round, once that was asked.
+  var recursions: Set<Int>?
 }
 
 /// A common table expression of the statement.

@@ -50,6 +50,7 @@ package enum KeySpace {
   package static let sequence: UInt8 = 4
   package static let statistics: UInt8 = 5
   static let advisory: UInt8 = 6
+  private static let temporaryMark: UInt8 = 10
 
   /// For the engine's tables: long rows are kept once more without their long columns (LongRows.swift).
   package static let abridger = unsafe Abridger(leastSizeBytes: AbridgedRow.leastSizeBytes) { key, value in
@@ -57,8 +58,8 @@ package enum KeySpace {
   }
 
   /// The marks of what sessions have for themselves (TemporaryObjects.swift).
-  static let temporaryStorages = KeyRange(lower: [10], upper: [11])
-  static func temporary(_ storage: ObjectID) -> [UInt8] { [10] + bigEndian(storage.rawValue) }
+  static let temporaryStorages = KeyRange(prefix: [temporaryMark])
+  static func temporary(_ storage: ObjectID) -> [UInt8] { [temporaryMark] + bigEndian(storage.rawValue) }
 
   /// The key that holds the catalog's version; every DDL transaction writes it when it commits.
   package static let catalogVersion: [UInt8] = [catalog, 0]
@@ -96,6 +97,15 @@ package enum KeySpace {
   package static func range(_ storage: ObjectID) -> KeyRange {
     let prefix = prefix(storage)
     return KeyRange(lower: prefix, upper: keyAfterPrefix(prefix))
+  }
+
+  /// The storage whose row, index entry, sequence state, statistics or mark has the key.
+  static func storage(of key: Bytes) -> ObjectID? {
+    guard key.count >= prefixLength else { return nil }
+    switch key[0] {
+    case relation, sequence, statistics, temporaryMark: return ObjectID(key.load(1, as: UInt32.self).byteSwapped)
+    default: return nil
+    }
   }
 
   private static func bigEndian(_ value: UInt32) -> [UInt8] {

@@ -27,6 +27,7 @@ protocol StatementServices: AnyObject {
   var sessionID: UInt64 { get }
   /// The session's sequence of random().
   var random: RandomState { get set }
+  var outlines: JSONOutlines { get }
   var sequences: SequenceStore { get }
   var statistics: StatisticsStore { get }
   /// A table has so many rows more, or fewer, if the transaction commits.
@@ -170,6 +171,7 @@ final class ExecutionState: EvaluationHost {
   @exclusivity(unchecked) var touched: KeySet?
   /// The rows of system relations by who reads them, who may be a join or a subquery that begins anew for every row.
   private var systemRows: [ObjectIdentifier: SystemReading] = [:]
+  var steady = SteadySources()
   /// Executions so far: tells operators that are opened again whether it is the same one.
   @exclusivity(unchecked) private(set) var generation = 0
   private var sampling: (generation: Int, seed: UInt64)?
@@ -245,6 +247,7 @@ final class ExecutionState: EvaluationHost {
 
   /// Gives back what the execution kept.
   func end() {
+    if !steady.isEmpty { for source in steady.takeAll() { source.close() } }
     for subplan in subplans { subplan.close() }
     for common in commons { common.forget() }
     if !systemRows.isEmpty { systemRows = [:] }
@@ -309,6 +312,8 @@ final class ExecutionState: EvaluationHost {
     get { services.random }
     set { services.random = newValue }
   }
+
+  var outlines: JSONOutlines { services.outlines }
 
   func subplan(_ id: Int, _ arguments: Arguments, _ context: inout EvaluationContext) throws(SQLError) -> Value {
     try subplans[id].value(arguments, &context)

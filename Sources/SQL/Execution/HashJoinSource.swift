@@ -22,6 +22,8 @@ final class HashJoinSource: EvaluatingSource {
   private let condition: CompiledExpression?
   private let buildSlots: [FrameSlot]
   private let probeSlots: [FrameSlot]
+  /// Whether the kept rows are the same each time that it is opened. Never in a full join, which marks them.
+  private let isSteady: Bool
   private let store: RowStore
   private var heads: [Int32] = []
   private var following: [Int32] = []
@@ -39,9 +41,10 @@ final class HashJoinSource: EvaluatingSource {
 
   init(
     _ state: ExecutionState, _ kind: JoinKind, _ probe: RowSource, _ build: RowSource, _ keys: [HashKey],
-    _ condition: TypedExpression?, _ buildSlots: [FrameSlot], _ probeSlots: [FrameSlot]
+    _ condition: TypedExpression?, _ buildSlots: [FrameSlot], _ probeSlots: [FrameSlot], isSteady: Bool
   ) throws(SQLError) {
     self.kind = kind
+    self.isSteady = isSteady
     self.probe = probe
     self.build = build
     probeKeys = try compile(keys.map(\.probe))
@@ -61,12 +64,14 @@ final class HashJoinSource: EvaluatingSource {
     unmatchedRow = -1
     isDone = false
     spill = nil
+    if isSteady, state.steady.confirm(self) { return try probe.open() }
     try fill()
     if spill != nil {
       try partitionProbe()
       guard try nextPart() else { return }
     } else {
       try makeTable()
+      if isSteady { state.steady.add(self) }
       try probe.open()
     }
     if state.isInstrumented { note() }
@@ -261,6 +266,7 @@ final class HashJoinSource: EvaluatingSource {
   override func close() {
     probe.close()
     build.close()
+    if isSteady, state.steady.contains(self) { return }
     store.removeAll()
     heads = []
     following = []

@@ -377,19 +377,22 @@ final class FunctionSource: EvaluatingSource {
   }
 }
 
-/// Rows that are kept to be given again, until the join above is opened anew; beyond work_mem in a file. The first time round
-/// they are read as they are asked for.
+/// Rows that are kept to be given again, until the join above is opened anew, unless they are steady; beyond work_mem in a file.
+/// The first time round they are read as they are asked for.
 final class MaterializeSource: RowSource {
   private let input: RowSource
   private let slots: [FrameSlot]
+  private let isSteady: Bool
   private var rows: KeptRows?
   private var reader: KeptReader?
   private var row = 0
   private var generation = -1
+  private var settings: UInt64 = 0
   private var isComplete = false
 
-  init(_ state: ExecutionState, _ input: RowSource, _ slots: [FrameSlot]) {
+  init(_ state: ExecutionState, _ input: RowSource, _ slots: [FrameSlot], isSteady: Bool) {
     self.input = input
+    self.isSteady = isSteady
     self.slots = slots
     super.init(state)
   }
@@ -404,7 +407,7 @@ final class MaterializeSource: RowSource {
     reader = KeptReader(rows)
     isComplete = false
     try input.open()
-    generation = unsafe state.generation
+    (generation, settings) = unsafe (state.generation, state.services.settingsGeneration)
   }
   override func next() throws(SQLError) -> Bool {
     guard let reader, let rows else { return false }
@@ -416,6 +419,7 @@ final class MaterializeSource: RowSource {
       guard try input.next() else {
         isComplete = true
         input.close()
+        if isSteady, settings == state.services.settingsGeneration { state.steady.add(self) }
         return false
       }
       try rows.append(frame, slots)
@@ -423,8 +427,9 @@ final class MaterializeSource: RowSource {
     row += 1
     return true
   }
-  override func renew() { close() }
+  override func renew() { if !isSteady || !state.steady.confirm(self) { close() } }
   override func close() {
+    if isSteady, state.steady.contains(self) { return }
     if rows != nil, !isComplete { input.close() }
     generation = -1
     rows = nil

@@ -53,8 +53,11 @@ struct SourceBuilder {
       return try NestedLoopSource(state, kind, try build(outer), try build(inner), condition, innerSlots)
     case .hashJoin(let kind, let probe, let build, let keys, let condition, let buildSlots, let probeSlots):
       return try HashJoinSource(
-        state, kind, try self.build(probe), try self.build(build), keys, condition, buildSlots, probeSlots)
-    case .materialize(let input, let slots): return MaterializeSource(state, try build(input), slots)
+        state, kind, try self.build(probe), try self.build(build), keys, condition, buildSlots, probeSlots,
+        isSteady: build.isSteady)
+    case .materialize(let input, let slots):
+      return MaterializeSource(state, try build(input), slots, isSteady: input.isSteady)
+    case .memoize(let input, let plan): return MemoizeSource(state, try build(input), plan)
     case .aggregate(let aggregate, let input, let strategy):
       return try AggregateSource(state, aggregate, try build(input), strategy)
     case .window(let window, let input, let saved):

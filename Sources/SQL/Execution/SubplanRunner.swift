@@ -4,7 +4,7 @@ internal import Values
 /// Evaluates one subquery of an expression.
 ///
 /// A subquery that reads nothing of the rows around it runs once; `IN` over one keeps its rows in a set. A correlated one
-/// runs again whenever it is asked, unless it can be a HashedExistence.
+/// runs again whenever it is asked, unless it can be a HashedExistence, or a MemoizeSource has its rows.
 final class SubplanRunner {
   private let planned: PlannedSubquery
   private unowned let state: ExecutionState
@@ -58,7 +58,8 @@ final class SubplanRunner {
   private func prepare() throws(SQLError) -> RowSource {
     evaluator.refresh()
     if let source { return source }
-    let built = try build(planned.plan)
+    var built = try build(planned.plan)
+    if let plan = planned.memoize { built = MemoizeSource(state, built, plan) }
     columns = try compile(planned.columns)
     source = built
     return built

@@ -20,6 +20,7 @@ final class JoinPlanner {
   private let cluster: JoinCluster
   private var bases: [PlanNode] = []
   private var order = JoinOrder()
+  private lazy var steady = planner.steadyRelations(of: cluster)
   private var lookups: [LookupKey: PlanNode?] = [:]
   /// Those that were planned for a relation, with what they were planned of.
   private var made: [[(conditions: [TypedExpression], needed: SlotSet, node: PlanNode?)]]
@@ -168,8 +169,10 @@ final class JoinPlanner {
     Part(node: node, set: bit(index), slots: cluster.leaves[index].slots)
   }
 
-  /// - Parameter keepsOrder: the rows of `a` stay in their order.
-  private func join(_ a: Part, _ b: Part, keepsOrder: Bool = false) -> Part {
+  /// - Parameters:
+  ///   - keepsOrder: the rows of `a` stay in their order.
+  ///   - limit: how many rows will be taken, if that is known.
+  private func join(_ a: Part, _ b: Part, keepsOrder: Bool = false, limit: Double? = nil) -> Part {
     let set = a.set | b.set
     let rows = order.rows(set)
     let leaf = b.leaf.map { cluster.leaves[$0] }
@@ -178,7 +181,7 @@ final class JoinPlanner {
     let conditions = kind == .inner ? cluster.equalities(a.set, b.set) + fresh : leaf!.on
     let above = kind == .inner ? [] : fresh
     let needed = cluster.needed(behind: set).union(planner.slots(above))
-    let join = Join(kind: kind, conditions: conditions, rows: rows, needed: needed)
+    let join = Join(kind: kind, conditions: conditions, rows: rows, needed: needed, limit: limit)
     let joined = keepsOrder ? looked(a, b, join) ?? tried(a, b, join) : cheapest(a, b, join)
     var node = planner.filtered(joined, above)
     node.rows = rows
@@ -220,7 +223,7 @@ final class JoinPlanner {
       }
       let sized = possible.map { (relation: $0, rows: order.rows(found.set | bit($0))) }
       guard let next = sized.min(by: { ($0.rows, $0.relation) < ($1.rows, $1.relation) })?.relation else { return nil }
-      found = join(found, part(next, bases[next]), keepsOrder: true)
+      found = join(found, part(next, bases[next]), keepsOrder: true, limit: limit)
       left.remove(next)
     }
     let rows = max(found.node.rows, 1)
@@ -240,7 +243,8 @@ final class JoinPlanner {
   private func tried(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
     let saved = b.slots.intersection(join.needed.union(planner.slots(join.conditions)))
     var node = planner.product(
-      join.kind, a.node, b.node, TypedExpression.conjunction(planner.ordered(join.conditions)), saved: saved.sorted(),
+      join.kind, a.node, marked(b), TypedExpression.conjunction(planner.ordered(join.conditions)),
+      saved: saved.sorted(),
       cost: a.node.cost + b.node.cost, rows: join.rows)
     node.startup += b.node.cost
     return node
@@ -338,6 +342,7 @@ final class JoinPlanner {
     var conditions: [TypedExpression]
     var rows: Double
     var needed: SlotSet
+    var limit: Double?
   }
 
   private func cheapest(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
@@ -349,9 +354,15 @@ final class JoinPlanner {
     if !isLateral {
       candidates.append(
         planner.joinedAsWhole(
-          join.kind, a.node, a.slots, b.node, b.slots, join.conditions, rows: join.rows, needed: join.needed))
+          join.kind, marked(a), a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed))
     }
     return candidates.min { $0.cost < $1.cost }!
+  }
+
+  private func marked(_ part: Part) -> PlanNode {
+    var node = part.node
+    node.isSteady = part.set & ~steady == 0
+    return node
   }
 
   /// For each row of `a`, the rows of `b` by an index.
@@ -359,7 +370,17 @@ final class JoinPlanner {
     guard let leaf = b.leaf, lookup(leaf, from: a.set) != nil,
       let one = makeLookup(leaf, from: a.set, needed: join.needed)
     else { return nil }
-    return loop(join, a.node, one, b.slots)
+    let asked = a.node.rows * min(1, (join.limit ?? .infinity) / max(join.rows, 1))
+    let kept = planner.memoized(
+      one, of: cluster.leaves[leaf], by: join.conditions, outer: (asked, a.slots),
+      saved: b.slots.intersection(join.needed).sorted())
+    var node = loop(join, a.node, kept?.node ?? one, b.slots)
+    // Where there can be a hash table, that is the safer way: it costs the same however many values there turn out to be.
+    if let kept, !join.conditions.contains(where: { $0.equated != nil }) {
+      let hit = Planner.Cost.hashProbe + one.rows * Planner.Cost.output
+      node.cost -= (asked - kept.misses) * max(0, one.cost - hit)
+    }
+    return node
   }
 
   private func loop(_ join: Join, _ outer: PlanNode, _ one: PlanNode, _ slots: SlotSet) -> PlanNode {

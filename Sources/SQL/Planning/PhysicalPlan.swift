@@ -16,6 +16,8 @@ package struct PlanNode: Sendable {
   package var cost: Double
   /// The order in which rows come, where it is known.
   package var order: [SortKey] = []
+  /// Of a join's input: the join is opened time and again, and these rows are the same each time.
+  var isSteady = false
   /// Tells the nodes of one plan apart.
   let identity: Int
 
@@ -160,6 +162,7 @@ package indirect enum PhysicalOperator: Sendable {
     JoinKind, probe: PlanNode, build: PlanNode, keys: [HashKey], condition: TypedExpression?, buildSlots: [FrameSlot],
     probeSlots: [FrameSlot])
   case materialize(PlanNode, slots: [FrameSlot])
+  case memoize(PlanNode, MemoizePlan)
   case aggregate(AggregateNode, PlanNode, AggregateStrategy)
   case window(WindowNode, PlanNode, saved: [FrameSlot])
   /// `saved` are kept only where the input is not in order, and too large for memory.
@@ -187,6 +190,7 @@ package struct PlannedSubquery: Sendable {
   /// It has become a join, and is not run by itself.
   package var isJoined: Bool
   package var keys: Keys?
+  var memoize: MemoizePlan?
 
   /// An EXISTS that is correlated by equalities alone, without those: see HashedExistence.
   package struct Keys: Sendable {
@@ -263,7 +267,7 @@ extension PhysicalOperator {
     switch self {
     case .oneRow, .empty, .scan, .system, .values, .constants, .function, .common, .working: []
     case .filter(let input, _), .gate(let input, _), .project(let input, _), .projectSet(let input, _),
-      .materialize(let input, _),
+      .materialize(let input, _), .memoize(let input, _),
       .aggregate(_, let input, _), .window(_, let input, _), .distinct(let input, _, _, _), .sort(let input, _, _, _),
       .topN(let input, _, _, _, _), .limit(let input, _, _, _), .lock(_, let input):
       [input]

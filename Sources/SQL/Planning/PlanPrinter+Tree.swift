@@ -69,7 +69,7 @@ extension PlanPrinter {
       properties.append(("Actual Loops", .word("\(measure.loops)")))
     }
     for (label, text) in record.details {
-      properties.append((label, label.hasSuffix("Key") ? .texts([text]) : .text(text)))
+      properties.append((label, label.hasSuffix("Key") && label != "Cache Key" ? .texts([text]) : .text(text)))
     }
     var children: [PlanTree] = []
     while next < records.count, records[next].depth > record.depth, isRoot || records[next].heading == nil {

@@ -236,6 +236,7 @@ struct PlanPrinter {
     case .nestedLoop(let kind, _, _, _, _): return "Nested Loop\(suffix(kind))"
     case .hashJoin(let kind, _, _, _, _, _, _): return "Hash\(suffix(kind)) Join".replacingJoin
     case .materialize: return "Materialize"
+    case .memoize: return "Memoize"
     case .aggregate(_, _, let strategy):
       return strategy == .plain ? "Aggregate" : strategy == .hashed ? "HashAggregate" : "GroupAggregate"
     case .window: return "WindowAgg"
@@ -283,6 +284,9 @@ struct PlanPrinter {
     case .filter(_, let condition): detail(depth, "Filter", printer.condition(condition))
     case .nestedLoop(_, _, _, let condition, _):
       if let condition { detail(depth, "Join Filter", printer.condition(condition)) }
+    case .memoize(_, let plan):
+      let keys = plan.keys.map { printer.text(.column($0, binder.slotTypes[$0])) }
+      detail(depth, "Cache Key", keys.joined(separator: ", "))
     case .hashJoin(_, _, _, let keys, let condition, _, _):
       let parts = keys.map { "(\(printer.text($0.probe)) = \(printer.text($0.build)))" }
       detail(depth, "Hash Cond", parts.count == 1 ? parts[0] : "(\(parts.joined(separator: " AND ")))")
@@ -325,7 +329,8 @@ extension PhysicalOperator {
     case .recursive(let recursive, _, _): recursive.initialColumns + recursive.stepColumns
     case .scan(let plan): plan.scan.asOf.map { [$0] } ?? []
     case .system(let scan): scan.keys.map(\.value)
-    case .oneRow, .empty, .filter, .gate, .nestedLoop, .hashJoin, .materialize, .distinct, .sort, .members, .common,
+    case .oneRow, .empty, .filter, .gate, .nestedLoop, .hashJoin, .materialize, .memoize, .distinct, .sort, .members,
+      .common,
       .working, .lock:
       []
     }

@@ -221,14 +221,15 @@ extension Planner {
     let leftSaved = leftSlots.intersection(used).sorted()
     let rightSaved = rightSlots.intersection(used).sorted()
     let cost = left.cost + right.cost
+    // Any other join than an inner one goes along its left side.
+    let keepsLeft = kind == .inner && Self.isBetterKept(left, than: right)
     if keys.isEmpty, kind != .full {
-      // The smaller side is kept; any other join than an inner one goes along its left side.
-      if kind == .inner, left.rows < right.rows {
+      if keepsLeft {
         return product(kind, right, left, residual, saved: leftSaved, cost: cost, rows: rows)
       }
       return product(kind, left, right, residual, saved: rightSaved, cost: cost, rows: rows)
     }
-    if kind == .inner, left.rows < right.rows {
+    if keepsLeft {
       let swapped = keys.map { HashKey(probe: $0.build, build: $0.probe, order: $0.order) }
       return PlanNode(
         .hashJoin(
@@ -241,6 +242,13 @@ extension Planner {
         kind, probe: left, build: right, keys: keys, condition: residual, buildSlots: rightSaved, probeSlots: leftSaved),
       rows: rows, startup: right.cost + right.rows * Cost.hashBuild,
       cost: cost + JoinCost.hash(kept: right.rows, others: left.rows, output: rows))
+  }
+
+  /// The smaller side; or the one that then need not be read again, if it costs something and is likely to fit into memory.
+  private static func isBetterKept(_ side: PlanNode, than other: PlanNode) -> Bool {
+    func isSpared(_ node: PlanNode) -> Bool { node.isSteady && node.cost > 2 * Cost.leastRows && node.rows <= 500_000 }
+    return isSpared(side) == isSpared(other) || side.isSteady == other.isSteady
+      ? side.rows < other.rows : isSpared(side)
   }
 
   func product(

@@ -28,6 +28,10 @@ final class Planner {
   private var memberBases: [FrameSlot: [ObjectID: FrameSlot]] = [:]
   /// Set where a tree was too deep to be planned: the plan is then not to be run.
   private(set) var isTooDeep = false
+  /// `enable_memoize`.
+  var mayMemoize = true
+  var pureSubqueries: [Int: Bool] = [:]
+  var pureCommonTables: [Int: Bool] = [:]
   /// Set where the statement was told to end, or its plan wants too much memory: the plan is then not to be run.
   private(set) var isStopped = false
   /// Of how many partitions or children a table may be read, and whether one would of more: the plan is then not to be run.
@@ -152,10 +156,14 @@ final class Planner {
       let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
       let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
       let node = plan(subquery.essence, needed: slots(columns), limit: limit)
+      // Each round of a recursion may have other rows for the same values around.
+      let lasts = binder.recursions(aroundSubquery: id).isEmpty
+      let keeps = lasts && !joinedSubqueries.contains(id)
       return PlannedSubquery(
-        bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
+        bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty && lasts,
         isJoined: joinedSubqueries.contains(id),
-        keys: joinedSubqueries.contains(id) ? nil : keys(of: subquery, otherwise: node))
+        keys: keeps ? keys(of: subquery, otherwise: node) : nil,
+        memoize: keeps ? memoizePlan(of: subquery, columns: columns) : nil)
     }
     let commons = binder.commonTables.indices.map(commonTable)
     return PlannedStatement(

@@ -91,7 +91,7 @@ final class Program {
   var preference = Syntax.Body.Preference.neither
   /// Whether declarations, or the rows of a trigger, read the catalog: then the program is made again when that changes.
   var dependsOnCatalog = false
-  weak var catalog: CatalogSnapshot?
+  var catalogSerial: UInt64 = 0
   var body: Body = .steps(Steps([]))
 
   enum Body {

@@ -54,7 +54,7 @@ struct ProgramMaker {
       "\(SQLWriter.quoted(descriptor.name))(\(shown))", descriptor, result: settled.type(descriptor.result))
     program.returnsSet = descriptor.returnsSet
     program.columns = descriptor.columns(catalog) ?? []
-    program.catalog = catalog
+    program.catalogSerial = catalog.serial
     program.dependsOnCatalog = descriptor.result.id.isComposite || table != nil
     for index in program.columns.indices { program.columns[index].type = settled.type(program.columns[index].type) }
     let level = NameLevel(nil, label: descriptor.name)

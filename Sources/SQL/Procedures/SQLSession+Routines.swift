@@ -84,7 +84,7 @@ extension SQLSession {
 
   @discardableResult
   func refreshEpoch() -> RoutineEpoch {
-    routines.casts = routines.casts.filter { !$0.key.contains(where: \.needsCatalog) }
+    if !routines.casts.isEmpty { routines.casts = routines.casts.filter { !$0.key.contains(where: \.needsCatalog) } }
     let catalog = (try? self.catalog()) ?? .empty
     let epoch: RoutineEpoch
     if let known = routines.epochs.first(where: {
@@ -296,7 +296,8 @@ extension SQLSession {
     guard let routine, routine.changesSettings else { return try inSnapshot(routine, body) }
     let descriptor = routine.descriptor
     let isDefiner = descriptor.isSecurityDefiner
-    var old: [String: String?] = [:]
+    var old: [(name: String, value: String?)] = []
+    old.reserveCapacity(descriptor.settings.count + 1)
     let outerLocal = localSettings
     let outerLasting = routines.lastingSettings
     routines.lastingSettings = []
@@ -306,22 +307,22 @@ extension SQLSession {
       // SET without LOCAL outlives the call, unless that fails.
       let kept = hasEnded ? routines.lastingSettings : []
       routines.lastingSettings = outerLasting.union(kept)
-      for (name, value) in old where !kept.contains(name) {
+      for (name, value) in old.reversed() where !kept.contains(name) {
         if let value { settings.set(name, value) } else { settings.reset(name) }
         // SET LOCAL within the call ends with it.
-        localSettings[name] = outerLocal[name]
+        if !localSettings.isEmpty || !outerLocal.isEmpty { localSettings[name] = outerLocal[name] }
       }
     }
     if isDefiner { routines.definers += 1 }
     // What the function sets, its caller must be allowed to set; but for the owner's own name.
     for (name, value) in descriptor.settings where name != "role" || !isDefiner {
-      _ = try authorize(name, value)
-      old[name] = .some(settings.value(name))
+      if name != "search_path" { _ = try authorize(name, value) }
+      old.append((name, settings.value(name)))
       settings.set(name, value)
     }
     if isDefiner {
       let owner = try catalog().role(descriptor.owner)?.name ?? "none"
-      old["role"] = .some(settings.value("role"))
+      old.append(("role", settings.value("role")))
       settings.set("role", owner)
     }
     let result = try inSnapshot(routine, body)
@@ -369,7 +370,7 @@ extension SQLSession {
   ) throws(SQLError) -> Program {
     let key = RoutineState.Key(routine: ObjectIdentifier(routine), table: table?.id, trigger: trigger, types: types)
     let catalog = try catalog()
-    if let known = routines.programs[key], !known.dependsOnCatalog || known.catalog === catalog,
+    if let known = routines.programs[key], !known.dependsOnCatalog || known.catalogSerial == catalog.serial,
       known.routine === routine
     {
       return known

@@ -9,7 +9,7 @@ internal import Values
 
 extension Cursor {
   /// The table whose rows can be named by where the cursor stands.
-  struct Target {
+  struct Target: Equatable {
     let table: ObjectID
     /// What stands behind the columns: the key's, or ctid.
     let names: [String]
@@ -31,12 +31,14 @@ extension SQLSession {
     else { return nil }
     let keys = table.primaryKeyColumns.map { table.column($0).name }
     let target = Cursor.Target(table: table.id, names: keys.isEmpty ? ["ctid"] : keys)
+    if let known = prepared.withKey, known.target == target { return known }
     let alias = reference.alias?.name ?? table.name
     select.targets += target.names.map { Syntax.Target(expression: Syntax.Expression(.column([alias, $0]))) }
     query.body = .select(select)
     let changed = prepared.part(.query(query))
     // A query of aggregates gives no rows of the table.
     do throws(SQLError) { _ = try runner(changed) } catch  where error.state == .groupingError { return nil }
+    prepared.withKey = (changed, target)
     return (changed, target)
   }
 

@@ -34,7 +34,8 @@ extension SQLSession {
     var steps: [SessionReplay] = []
     var authorization: String?
     var role: String?
-    for (name, value) in settings.values.sorted(by: { $0.key < $1.key }) where value != settings.initialValue(name) {
+    for (name, value) in settings.values.all.sorted(by: { $0.key < $1.key }) where value != settings.initialValue(name)
+    {
       switch name {
       case "session_authorization": authorization = value
       case "role": role = value

@@ -5,6 +5,11 @@ internal import Values
 
 extension SQLSession: StatementServices {
   var settingsGeneration: UInt64 { settings.generation }
+  var outlines: JSONOutlines {
+    let outlines = knownOutlines ?? JSONOutlines()
+    knownOutlines = outlines
+    return outlines
+  }
   var sessionID: UInt64 { id }
   var sequences: SequenceStore { database.sequences }
   var statistics: StatisticsStore { database.statistics }
@@ -130,7 +135,7 @@ extension SQLSession: StatementServices {
       if !sequence.isIdentity { try require(anyOf: [.usage, .update], on: .sequence(sequence)) }
       let issued = try database.sequences.issue(
         sequence.storage, SequenceStore.Rule(sequence), name: sequence.name)
-      transaction?.outlast(issued.version)
+      if sequence.schema != .temporarySchema { transaction?.outlast(issued.version) }
       let value = issued.number
       currentValues[id] = value
       lastSequence = id

@@ -119,6 +119,7 @@ extension PlannedStatement {
     var hasher = Hasher()
     for root in roots {
       root.visit { node in
+        if case .memoize = node.kind { return }
         hasher.combine(node.kind.inputs.count)
         switch node.kind {
         case .scan(let plan):

@@ -32,7 +32,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var sink: (any ResultSink)?
 
   @safe @exclusivity(unchecked) var settings: Settings
-  @safe @exclusivity(unchecked) private var settingsAtBegin: (values: [String: String], generation: UInt64)?
+  @safe @exclusivity(unchecked) private var settingsAtBegin: (values: SettingValues, generation: UInt64)?
   /// Names set by SET LOCAL, with what they go back to when the transaction commits.
   @safe @exclusivity(unchecked) var localSettings: [String: String] = [:]
 
@@ -45,7 +45,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) private var spare: Transaction?
   @safe @exclusivity(unchecked) var savepoints:
     [(
-      name: String, savepoint: Savepoint, ownDefinitions: OwnDefinitions?, settings: [String: String], isReadOnly: Bool,
+      name: String, savepoint: Savepoint, ownDefinitions: OwnDefinitions?, settings: SettingValues, isReadOnly: Bool,
       deferred: DeferredChecks.Mark, temporary: TemporaryObjects?, notifications: SessionNotifications.Mark,
       fenceCount: Int, localSettings: [String: String],
       rowChanges: [ObjectID: Int]
@@ -111,6 +111,8 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var isActingForKey = false
   /// The statements that read or write rows at this moment: a function may run one within another.
   @safe @exclusivity(unchecked) var runners: [StatementRunner] = []
+  /// To the transaction's end.
+  var knownOutlines: JSONOutlines?
   /// LISTEN and NOTIFY: see SQLSession+Notifications.swift.
   @safe @exclusivity(unchecked) var notifications: SessionNotifications?
   /// Called when there is something for `takeNotifications`; on any thread. Set before the first statement.
@@ -174,6 +176,7 @@ package final class SQLSession {
 
   deinit {
     defer { routines.dismantle() }
+    for runner in runners { unsafe runner.reader = nil }
     endStreams()
     transaction?.rollback()
     if temporary != nil { endTemporary() }
@@ -278,10 +281,10 @@ package final class SQLSession {
       if !transaction.rewrittenSpaces.isEmpty { stageRewriting(transaction) }
       let frequent = settings.frequent
       if assignedNumber != nil || frequent.idempotencyKey != nil { try noteOutcome(tag ?? "COMMIT") }
-      let durable = isDurable && frequent.isSynchronous
       let fences = frequent.fence == nil && demandedFences.isEmpty ? [] : try holdFences()
       defer { for fence in fences { fence.rollback() } }
       if ownDefinitions != nil { try stageDefinitions(transaction) }
+      let durable = isDurable && frequent.isSynchronous && !(temporary != nil && writesOnlyTemporary(transaction))
       if mayDefer, let deferral {
         if try postpone(transaction, deferral, durable: durable, tag: tag) { return }
       } else {
@@ -356,6 +359,7 @@ package final class SQLSession {
     transaction = nil
     isAdopted = false
     hasRun = false
+    knownOutlines = nil
     currentTransaction.withLock { $0 = nil }
     block = .none
     settingsAtBegin = nil
@@ -448,9 +452,11 @@ package final class SQLSession {
   var appliesPolicies: Bool { settings.value("row_security") != "off" }
 
   func makePlanner(_ binder: Binder, values: ParameterValues? = nil) -> Planner {
-    Planner(binder: binder, statistics: database.statistics, values: values) { [unowned self] table in
+    let planner = Planner(binder: binder, statistics: database.statistics, values: values) { [unowned self] table in
       self.glance(at: table)
     }
+    planner.mayMemoize = settings.isOn("enable_memoize")
+    return planner
   }
 
   // MARK: Statements at work

@@ -95,6 +95,7 @@ struct Settings: Sendable {
         "pg_trgm.strict_word_similarity_threshold", .real, "0.5", "Sets the threshold used by the <<% operator."),
       make("enable_hashjoin", .boolean, "on", "Enables the planner's use of hash join plans."),
       make("enable_indexscan", .boolean, "on", "Enables the planner's use of index-scan plans."),
+      make("enable_memoize", .boolean, "on", "Enables the planner's use of memoization."),
       make("enable_nestloop", .boolean, "on", "Enables the planner's use of nested-loop join plans."),
       make("enable_seqscan", .boolean, "on", "Enables the planner's use of sequential-scan plans."),
       make(
@@ -201,11 +202,11 @@ struct Settings: Sendable {
   static let byName: [String: SettingDefinition] = Dictionary(
     uniqueKeysWithValues: definitions.map { ($0.name.lowercased(), $0) })
 
-  private static let defaults = byName.mapValues(\.initial)
+  private static let defaults = SettingValues(byName.mapValues(\.initial))
 
   /// What was ever set, by names in small letters; the rest is as it is defined. Few, for each transaction that sets one has
   /// a copy.
-  private(set) var values: [String: String]
+  private(set) var values: SettingValues
   /// Another number after each change.
   private(set) var generation: UInt64 = 0
   /// Another number after each change by which a statement's text may mean something else. Many applications set a tenant, a
@@ -217,7 +218,7 @@ struct Settings: Sendable {
   init(_ overrides: [String: String]) {
     var values: [String: String] = [:]
     for (name, value) in overrides { values[name.lowercased()] = value }
-    self.values = values
+    self.values = SettingValues(values)
     initial = values
   }
 
@@ -273,7 +274,8 @@ struct Settings: Sendable {
 
   /// In small letters, as most names come.
   static func folded(_ name: String) -> String {
-    name.utf8.contains { $0 &- 65 < 26 || $0 >= 128 } ? name.lowercased() : name
+    if SettingValues.isRoleOrPath(name) { return name }
+    return name.utf8.contains { $0 &- 65 < 26 || $0 >= 128 } ? name.lowercased() : name
   }
 
   func value(_ name: String) -> String? {
@@ -446,10 +448,10 @@ struct Settings: Sendable {
     return "\(number)\(unit)"
   }
 
-  /// What no plan depends on, as none does on settings with a dot; or kept plans compare by themselves: role and path.
+  /// What no plan depends on, as none does on settings with a dot.
   private static let besideMeaning: Set<String> = [
     "application_name", "idle_in_transaction_session_timeout", "idle_session_timeout", "is_superuser", "lock_timeout",
-    "role", "search_path", "statement_timeout", "synchronous_commit", "work_mem",
+    "statement_timeout", "synchronous_commit", "work_mem",
   ]
   private static func hasMeaning(_ name: String) -> Bool {
     !name.utf8.contains(UInt8(ascii: ".")) && !besideMeaning.contains(name)
@@ -459,6 +461,8 @@ struct Settings: Sendable {
     guard !Self.isSame(self.value(name), value) else { return }
     values[name] = value
     generation &+= 1
+    // Kept plans compare those by themselves.
+    if SettingValues.isRoleOrPath(name) { return }
     if Self.hasMeaning(name) { meaning &+= 1 }
     if Self.mayBeFrequent(name) { known = nil }
   }
@@ -469,9 +473,9 @@ struct Settings: Sendable {
     return a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
   }
 
-  /// False of what functions set for each call, and applications for themselves.
+  /// False of what applications set for themselves.
   private static func mayBeFrequent(_ name: String) -> Bool {
-    name.utf8.contains(UInt8(ascii: ".")) ? name.hasPrefix("synod.") : name != "role" && name != "search_path"
+    !name.utf8.contains(UInt8(ascii: ".")) || name.hasPrefix("synod.")
   }
 
   mutating func set(_ name: String, _ value: String) { store(Self.folded(name), value) }
@@ -481,9 +485,9 @@ struct Settings: Sendable {
   }
   /// Goes back to earlier `values`, and returns the names of those that are others now. A setting of an application's own that
   /// was once set is there to the session's end, and empty where it has no value.
-  mutating func restore(_ earlier: [String: String]) -> [String] {
+  mutating func restore(_ earlier: SettingValues) -> [String] {
     var changed: [String] = []
-    for (name, value) in values {
+    for (name, value) in values.all {
       let wanted = earlier[name] ?? Self.defaults[name] ?? initial[name] ?? ""
       guard !Self.isSame(wanted, value) else { continue }
       store(name, wanted)
@@ -493,9 +497,9 @@ struct Settings: Sendable {
   }
   private func isOwn(_ name: String) -> Bool { values[name] != nil && Settings.byName[name] == nil }
   /// Those that RESET would change.
-  var changedNames: [String] { values.compactMap { Self.isSame($1, initial[$0] ?? Self.defaults[$0]) ? nil : $0 } }
+  var changedNames: [String] { values.all.compactMap { Self.isSame($1, initial[$0] ?? Self.defaults[$0]) ? nil : $0 } }
   /// The settings of applications' own that the session has.
-  var ownNames: [String] { values.keys.filter(isOwn) }
+  var ownNames: [String] { values.all.map(\.key).filter(isOwn) }
   func initialValue(_ name: String) -> String? {
     let name = Self.folded(name)
     return initial[name] ?? Self.defaults[name]
@@ -512,7 +516,7 @@ struct Settings: Sendable {
     let known = paths.first { Self.isSame($0.text, text) }?.names
     let names = known ?? Self.identifiers(text)
     if known == nil { paths = paths.suffix(3) + [(text, names)] }
-    return names.map { $0 == "$user" ? user : $0 }
+    return names.contains("$user") ? names.map { $0 == "$user" ? user : $0 } : names
   }
   /// The last ones that were read: a function with a path of its own changes it twice a call.
   private var paths: [(text: String, names: [String])] = []

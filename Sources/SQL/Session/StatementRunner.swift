@@ -3,6 +3,7 @@ internal import Transactions
 package import Values
 
 /// Runs planned statements that read or change rows, and gives their rows to a sink.
+@safe
 final class StatementRunner {
   let plan: PlannedStatement
   let state: ExecutionState
@@ -27,8 +28,8 @@ final class StatementRunner {
   private(set) var isBusy = false
   /// Nil where its plan is good for all values of its parameters.
   @safe @exclusivity(unchecked) var replanning: Replanning?
-  /// Who has it open, from `open` to `close`.
-  private weak var reader: SQLSession?
+  /// Who has it open, from `open` to `close`, or to the session's end. A weak reference would slow down every other.
+  unowned(unsafe) var reader: SQLSession?
 
   init(
     _ plan: PlannedStatement, _ session: SQLSession, locking lockedTables: [TableLock] = [],
@@ -126,7 +127,8 @@ final class StatementRunner {
 
   /// Whether the query can be read row by row, and left before its end: it writes nothing, and reads no older version, which is
   /// kept for the statement alone.
-  var canBeStepped: Bool { !modifies && !state.isViewed && !plan.readsOlderVersions }
+  var canBeStepped: Bool { !modifies && !state.isViewed && !readsOlderVersions }
+  private lazy var readsOlderVersions = plan.readsOlderVersions
 
   /// Whether other statements may come between its rows, too. From repeatable read on one that locks may have to run again.
   func canBeSuspended(in transaction: Transaction?) -> Bool {
@@ -146,7 +148,7 @@ final class StatementRunner {
   ) throws(SQLError) {
     guard case .query(let source) = body else { preconditionFailure("only queries are suspended") }
     isBusy = true
-    reader = session
+    unsafe reader = session
     session.runners.append(self)
     try begin(session, parameters, lent)
     try source.open()
@@ -163,8 +165,8 @@ final class StatementRunner {
     source.close()
     state.end()
     isBusy = false
-    reader?.forget(self)
-    reader = nil
+    unsafe reader?.forget(self)
+    unsafe reader = nil
   }
 
   @inline(__always)
@@ -238,6 +240,8 @@ package final class PreparedStatement {
   /// Of a simple query or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
   var pattern: StatementPattern?
   var shared: SharedPlans.Plan?
+  /// Of a cursor's query: what `updatable` last made of it.
+  var withKey: (statement: PreparedStatement, target: Cursor.Target)?
   /// Of a pattern: it is not planned for more partitions of a table.
   var mostMembers = Int.max
   /// Of EXECUTE in a function, until it is planned: what it may be kept under.

@@ -210,6 +210,17 @@ extension SQLSession {
     }
   }
 
+  /// Whether no crash could take anything of the transaction that would outlast it: its commit need not wait for the disk.
+  func writesOnlyTemporary(_ transaction: Transaction) -> Bool {
+    // No range that SQL deletes reaches from one storage into another.
+    var known: ObjectID?
+    return unsafe transaction.keepsOnly { key in
+      guard let storage = unsafe KeySpace.storage(of: Bytes(key)) else { return false }
+      defer { known = storage }
+      return storage == known || database.temporaryStorages.withLock { $0.contains(storage) }
+    }
+  }
+
   /// DISCARD TEMP.
   func discardTemporary() throws(SQLError) {
     guard let objects = temporary else { return }

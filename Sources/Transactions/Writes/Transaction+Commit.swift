@@ -30,6 +30,19 @@ extension Transaction {
     return version
   }
 
+  /// Whether `test` holds of all that its commit is to keep: of the keys that it has written, and of the first of each range
+  /// that it has deleted. False for large ones, which are not looked through.
+  package func keepsOnly(_ test: (UnsafeRawBufferPointer) -> Bool) -> Bool {
+    guard mustOutlast == .zero, stamped == nil, staged == nil, part == nil, unsafe !writes.hasDeferred else {
+      return false
+    }
+    for index in unsafe 0..<writes.entries.count {
+      let entry = unsafe writes.entries.pointer(index).pointee
+      if unsafe entry.kind != WriteEntry.none && !test(entry.keyBytes) { return false }
+    }
+    return unsafe (0..<writes.ranges.count).allSatisfy { unsafe test(writes.ranges.pointer($0).pointee.startBytes) }
+  }
+
   /// How far `beginCommit` came.
   package enum CommitProgress: Sendable {
     /// Committed; the version where something was written.

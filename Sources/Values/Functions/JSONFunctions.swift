@@ -12,13 +12,13 @@ extension FunctionRegistry {
       scalar("\(prefix)_typeof", [type], .text) { (a, c) throws(SQLError) in
         Value(c.arena.copy(JSONKind(a[0].bytes).name))
       }
-      scalar("\(prefix)_array_length", [type], .int4) { (a, _) throws(SQLError) in
+      scalar("\(prefix)_array_length", [type], .int4) { (a, c) throws(SQLError) in
         let kind = JSONKind(a[0].bytes)
         guard kind == .array else {
           throw SQLError(
             .invalidParameterValue, "cannot get array length of \(kind == .object ? "a non-array" : "a scalar")")
         }
-        return Value(try JSONRaw.count(a[0].bytes))
+        return Value(try isBinary ? JSONOutlines.count(a[0].bytes, &c) : JSONRaw.count(a[0].bytes))
       }
       scalar("\(prefix)_strip_nulls", [type], type) { (a, c) throws(SQLError) in
         var buffer = ByteBuffer(capacity: a[0].bytes.count)
@@ -47,14 +47,14 @@ extension FunctionRegistry {
       return Value(try JSONFunctions.contains(a[1].bytes, a[0].bytes, 0, &meter))
     }
     infix("?", .jsonb, .text, .bool) { (a, c) throws(SQLError) in
-      Value(try JSONFunctions.has(a[0].bytes, a[1].bytes, c.arena))
+      Value(try JSONFunctions.has(a[0].bytes, a[1].bytes, &c))
     }
     for (name, all) in [("?|", false), ("?&", true)] {
       infix(name, .jsonb, TypeID(1009), .bool) { (a, c) throws(SQLError) in
         var meter = StopMeter()
         for key in try ArrayView(a[1].bytes).values where !key.isNull {
           try meter.spend(a[0].bytes.count)
-          if try JSONFunctions.has(a[0].bytes, key.bytes, c.arena) != all { return Value(!all) }
+          if try JSONFunctions.has(a[0].bytes, key.bytes, &c) != all { return Value(!all) }
         }
         return Value(all)
       }
@@ -229,14 +229,15 @@ enum JSONFunctions {
   }
 
   /// Whether a jsonb has the key, or the string as an element, or is it.
-  static func has(_ text: Bytes, _ key: Bytes, _ arena: Arena) throws(SQLError) -> Bool {
+  static func has(_ text: Bytes, _ key: Bytes, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
+    let arena = context.arena
     func isKey(_ value: Bytes) throws(SQLError) -> Bool {
       guard JSONKind(value) == .string else { return false }
       let mark = arena.mark
       defer { arena.rewind(to: mark) }
       return try JSONRaw.characters(value, arena).equals(key)
     }
-    if JSONKind(text) == .object { return try JSONRaw.member(text, key, isBinary: true) != nil }
+    if JSONKind(text) == .object { return try JSONStep.member(key).find(in: text, isBinary: true, &context) != nil }
     var cursor = JSONRaw.Cursor(text, .array)
     while try cursor.next() { if try isKey(cursor.value) { return true } }
     return try isKey(text)

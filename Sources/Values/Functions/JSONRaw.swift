@@ -149,18 +149,14 @@ package enum JSONRaw {
     return nil
   }
 
-  static func path(_ text: Bytes, _ keys: [Value], isBinary: Bool) throws(SQLError) -> Bytes? {
+  static func path(_ text: Bytes, _ keys: [Value], isBinary: Bool, _ context: inout EvaluationContext) throws(SQLError)
+    -> Bytes?
+  {
     var at = text
     for key in keys {
       if key.isNull { return nil }
-      let next: Bytes?
-      if JSONKind(at) == .object {
-        next = try member(at, key.bytes, isBinary: isBinary)
-      } else {
-        guard let index = Int(key.string) else { return nil }
-        next = try item(at, index)
-      }
-      guard let next else { return nil }
+      let step: JSONStep? = JSONKind(at) == .object ? .member(key.bytes) : Int(key.string).map { .item($0) }
+      guard let next = try step?.find(in: at, isBinary: isBinary, &context) else { return nil }
       at = next
     }
     return at
@@ -182,32 +178,33 @@ extension FunctionRegistry {
   mutating func addJSONAccess(_ type: TypeID, _ prefix: String) {
     let texts = TypeID(1009)
     let isBinary = type == .jsonb
-    infix("->", type, .text, type) { (a, _) throws(SQLError) in
-      JSONRaw.value(try JSONRaw.member(a[0].bytes, a[1].bytes, isBinary: isBinary))
+    infix("->", type, .text, type) { (a, c) throws(SQLError) in
+      JSONRaw.value(try JSONStep.member(a[1].bytes).find(in: a[0].bytes, isBinary: isBinary, &c))
     }
     // To these operators a jsonb scalar is an array of itself.
-    let element: @Sendable (Arguments) throws(SQLError) -> Bytes? = { (a) throws(SQLError) in
+    let element: @Sendable (Arguments, inout EvaluationContext) throws(SQLError) -> Bytes? = {
+      (a, c) throws(SQLError) in
       if isBinary, JSONKind(a[0].bytes).isScalar { return a[1].int == 0 || a[1].int == -1 ? a[0].bytes : nil }
-      return try JSONRaw.item(a[0].bytes, Int(a[1].int))
+      return try JSONStep.item(Int(a[1].int)).find(in: a[0].bytes, isBinary: isBinary, &c)
     }
-    infix("->", type, .int4, type) { (a, _) throws(SQLError) in JSONRaw.value(try element(a)) }
+    infix("->", type, .int4, type) { (a, c) throws(SQLError) in JSONRaw.value(try element(a, &c)) }
     infix("->>", type, .text, .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONRaw.member(a[0].bytes, a[1].bytes, isBinary: isBinary), c.arena)
+      try JSONRaw.text(try JSONStep.member(a[1].bytes).find(in: a[0].bytes, isBinary: isBinary, &c), c.arena)
     }
     infix("->>", type, .int4, .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try element(a), c.arena)
+      try JSONRaw.text(try element(a, &c), c.arena)
     }
-    infix("#>", type, texts, type) { (a, _) throws(SQLError) in
-      JSONRaw.value(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values, isBinary: isBinary))
+    infix("#>", type, texts, type) { (a, c) throws(SQLError) in
+      JSONRaw.value(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values, isBinary: isBinary, &c))
     }
     infix("#>>", type, texts, .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values, isBinary: isBinary), c.arena)
+      try JSONRaw.text(try JSONRaw.path(a[0].bytes, try ArrayView(a[1].bytes).values, isBinary: isBinary, &c), c.arena)
     }
-    scalar("\(prefix)_extract_path", [type], type, variadic: .text) { (a, _) throws(SQLError) in
-      JSONRaw.value(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }, isBinary: isBinary))
+    scalar("\(prefix)_extract_path", [type], type, variadic: .text) { (a, c) throws(SQLError) in
+      JSONRaw.value(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }, isBinary: isBinary, &c))
     }
     scalar("\(prefix)_extract_path_text", [type], .text, variadic: .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }, isBinary: isBinary), c.arena)
+      try JSONRaw.text(try JSONRaw.path(a[0].bytes, (1..<a.count).map { a[$0] }, isBinary: isBinary, &c), c.arena)
     }
   }
 }

@@ -141,6 +141,9 @@
     return payload == other.payload || (kind == .bytes || kind == .bigNumeric) && bytes.equals(other.bytes)
   }
 
+  /// The same for values that are identical.
+  package var identityHash: UInt64 { kind == .bytes || kind == .bigNumeric ? ValueOrder.hash(bytes) : payload }
+
   /// The same value with its bytes copied to `arena`.
   @inlinable package func copied(into arena: Arena) -> Value {
     guard kind == .bytes || kind == .bigNumeric, length > 0 else { return self }

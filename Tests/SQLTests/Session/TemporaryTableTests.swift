@@ -31,6 +31,25 @@ import Transactions
     #expect(third.lines("SELECT count(*) FROM pg_class WHERE relpersistence = 't'") == ["count", "0"])
   }
 
+  @Test(arguments: [
+    ("SELECT 1", false), ("UPDATE t SET b = 2", false), ("TRUNCATE t", false), ("DROP TABLE t", false),
+    ("CREATE TEMP TABLE u ON COMMIT DROP AS TABLE lasting", false), ("SELECT FROM lasting FOR UPDATE", false),
+    ("INSERT INTO lasting VALUES (9)", true), ("DELETE FROM lasting", true), ("TRUNCATE lasting", true),
+    ("SELECT nextval('numbers')", true), ("CREATE TABLE other (a int)", true), ("SELECT lo_create(0)", true),
+    ("NOTIFY news", true), ("SELECT txid_current()", true),
+  ])
+  func onlyWhatLastsWaitsForTheDisk(statement: String, waits: Bool) throws {
+    let test = try TestSQL()
+    let session = test.session()
+    for text in [
+      "CREATE TABLE lasting AS SELECT 1 a", "CREATE SEQUENCE numbers", "CREATE TEMP TABLE t (a serial, b int UNIQUE)",
+      "BEGIN", "INSERT INTO t (b) VALUES (1)", statement,
+    ] { _ = session.lines(text) }
+    let before = test.log.durableCount
+    #expect(session.lines("COMMIT") == ["COMMIT"])
+    #expect(test.log.durableCount - before == (waits ? 1 : 0))
+  }
+
   @Test func nothingStaysWhenTheSessionEnds() throws {
     let test = try TestSQL()
     _ = test.session().lines("CREATE TABLE lasting (a int PRIMARY KEY)")

@@ -15,7 +15,7 @@ final class TestSQL {
   let engine: Engine
   let manager: TransactionManager
   let database: SQLDatabase
-  private let log: InstantLog
+  let log: InstantLog
 
   init(
     disk: (any Disk)? = nil, path: String = "/db", background: Bool = false,
@@ -47,10 +47,14 @@ final class InstantLog: CommitLog, @unchecked Sendable {
     var delivered = Version.zero
     var slot = Slot.zero
     var isDelivering = false
+    var durableCount = 0
     var callbacks: [(version: Version, body: @Sendable (Result<Void, CommitError>) -> Void)] = []
   }
   private let state = Mutex(State())
   nonisolated(unsafe) private weak var machine: (any StateMachine)?
+
+  /// How many commits have waited for the disk.
+  var durableCount: Int { state.withLock { $0.durableCount } }
 
   func start(delivering machine: any StateMachine) { self.machine = machine }
   func waitUntilDurable(_ slot: Slot) {}
@@ -61,6 +65,7 @@ final class InstantLog: CommitLog, @unchecked Sendable {
   }
 
   func commit(through version: Version, durable: Bool) throws(CommitError) {
+    if durable { state.withLock { $0.durableCount += 1 } }
     while !state.withLock({ $0.delivered >= version }) {
       if !deliver() { sched_yield() }
     }

@@ -1,0 +1,89 @@
+internal import Values
+
+/// What a MemoizeSource keeps. Keys must be identical, not just equal: rows may tell 1.0 from 1.00.
+final class MemoTable {
+  private struct Entry {
+    let hash: UInt32
+    /// Its row in `keys`.
+    let key: Int
+    var rows: Range<Int>
+  }
+  /// To hash longer keys may cost more than their rows do.
+  private static let mostKeySizeBytes = 1024
+
+  private let plan: MemoizePlan
+  private let keys: RowStore
+  private let rows: RowStore
+  private var entries: [Entry] = []
+  /// Open addressing: the number of an entry, plus one.
+  private var places = [Int32](repeating: 0, count: 64)
+  /// One whose rows are not read to their end is never found.
+  private var begun = Entry(hash: 0, key: 0, rows: 0..<0)
+
+  init(_ plan: MemoizePlan, limitBytes: Int) {
+    self.plan = plan
+    keys = RowStore(width: plan.keys.count, limitBytes: limitBytes)
+    rows = RowStore(width: plan.saved.count, limitBytes: limitBytes)
+  }
+
+  var count: Int { entries.count }
+
+  var isFull: Bool {
+    let own = entries.count * MemoryLayout<Entry>.stride + places.count * MemoryLayout<Int32>.stride
+    return RowStore.isTooMuch(keys.usedBytes + rows.usedBytes + own, rows.limitBytes)
+  }
+
+  /// Of the frame's key; nil if that is too long.
+  func hash(_ frame: Frame) -> UInt32? {
+    var hash: UInt64 = 0
+    for slot in plan.keys {
+      guard frame[slot].bytes.count <= Self.mostKeySizeBytes else { return nil }
+      hash = ValueOrder.mix(hash ^ frame[slot].identityHash)
+    }
+    return UInt32(truncatingIfNeeded: hash)
+  }
+
+  func find(_ frame: Frame, _ hash: UInt32) -> Range<Int>? {
+    var place = Int(hash) & (places.count - 1)
+    while places[place] != 0 {
+      let entry = entries[Int(places[place]) - 1]
+      if entry.hash == hash, isKey(entry.key, of: frame) { return entry.rows }
+      place = (place + 1) & (places.count - 1)
+    }
+    return nil
+  }
+
+  private func isKey(_ key: Int, of frame: Frame) -> Bool {
+    plan.keys.indices.allSatisfy { keys.value(key, $0).isIdentical(to: frame[plan.keys[$0]]) }
+  }
+
+  func load(_ row: Int, _ frame: Frame) { rows.load(row, frame, plan.saved) }
+
+  // MARK: Adding
+
+  func begin(_ frame: Frame, _ hash: UInt32) {
+    begun = Entry(hash: hash, key: keys.count, rows: rows.count..<rows.count)
+    keys.append(frame, plan.keys)
+  }
+
+  func append(_ frame: Frame) { rows.append(frame, plan.saved) }
+
+  /// Returns how many rows the key has.
+  func finish() -> Int {
+    begun.rows = begun.rows.lowerBound..<rows.count
+    entries.append(begun)
+    if entries.count * 2 > places.count {
+      places = Array(repeating: 0, count: places.count * 4)
+      for number in entries.indices { enter(number) }
+    } else {
+      enter(entries.count - 1)
+    }
+    return begun.rows.count
+  }
+
+  private func enter(_ number: Int) {
+    var place = Int(entries[number].hash) & (places.count - 1)
+    while places[place] != 0 { place = (place + 1) & (places.count - 1) }
+    places[place] = Int32(number + 1)
+  }
+}

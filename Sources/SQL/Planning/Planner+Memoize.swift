@@ -1,0 +1,101 @@
+internal import Values
+
+// Where rows that are read for each row around them may be kept: by the values that they read (MemoizeSource), or
+// whole where they read none.
+
+package struct MemoizePlan: Sendable {
+  /// The slots around on which the rows depend.
+  var keys: [FrameSlot]
+  var saved: [FrameSlot]
+  /// Nobody asks for a second row.
+  var isFirstEnough: Bool
+}
+
+extension Planner {
+  private static let leastRowsMemoized = 100.0
+
+  /// The inner side of a join, kept where the rows of the outer one may repeat what it reads of them.
+  ///
+  /// - Returns: also how often it is expected to be computed.
+  func memoized(
+    _ inner: PlanNode, of leaf: JoinLeaf, by conditions: [TypedExpression], outer: (rows: Double, slots: SlotSet),
+    saved: [FrameSlot]
+  ) -> (node: PlanNode, misses: Double)? {
+    guard mayMemoize, outer.rows >= Self.leastRowsMemoized else { return nil }
+    let tests = conditions + leaf.filters
+    let keys = slots(tests).union(leaf.reads).intersection(outer.slots).sorted()
+    let distinct = keys.map { distinctValues(.column($0, binder.slotTypes[$0])) }
+    // Columns may go together: their combinations are only known to be no fewer than the values of each.
+    guard distinct.allSatisfy({ ($0 ?? 1) <= outer.rows / 2 }), isPure(leaf.plan, tests) else { return nil }
+    let plan = MemoizePlan(keys: keys, saved: saved, isFirstEnough: leaf.kind == .semi || leaf.kind == .anti)
+    return (
+      PlanNode(.memoize(inner, plan), rows: inner.rows, startup: inner.startup, cost: inner.cost),
+      min(outer.rows, distinct.reduce(1) { $0 * ($1 ?? outer.rows) })
+    )
+  }
+
+  /// How often a subquery is asked, no plan knows: all correlated ones are kept that can be.
+  func memoizePlan(of subquery: BoundSubquery, columns: [TypedExpression]) -> MemoizePlan? {
+    guard mayMemoize, !subquery.outer.isEmpty, isPure(subquery.query.plan, []) else { return nil }
+    let isFirstEnough = if case .exists = subquery.kind { true } else { false }
+    return MemoizePlan(
+      keys: subquery.outer, saved: slots(columns).subtracting(SlotSet(subquery.outer)).sorted(),
+      isFirstEnough: isFirstEnough)
+  }
+
+  /// Of a cluster that is computed time and again, in a subquery or a recursion: the relations whose rows, joined or not, are
+  /// the same each time. None in other clusters.
+  func steadyRelations(of cluster: JoinCluster) -> RelationSet {
+    guard mayMemoize else { return 0 }
+    let own = cluster.leaves.reduce(into: SlotSet()) { $0.formUnion($1.slots) }
+    func varies(_ plan: LogicalPlan, _ tests: [TypedExpression]) -> Bool {
+      let query = BoundQuery(plan: TypedExpression.conjunction(tests).map { .filter(plan, $0) } ?? plan, columns: [])
+      return !binder.freeSlots(of: query).isSubset(of: own) || !binder.recursions(around: query).isEmpty
+    }
+    var parts = cluster.conditions.map { (relations: $0.relations, plan: LogicalPlan.oneRow, tests: [$0.expression]) }
+    parts += cluster.leaves.enumerated().map { (1 << RelationSet($0), $1.plan, $1.filters + $1.on) }
+    let varying = parts.reduce(0) { varies($1.plan, $1.tests) ? $0 | $1.relations : $0 }
+    guard varying != 0 else { return 0 }
+    return ~parts.reduce(varying) { $1.relations & ~$0 == 0 || isPure($1.plan, $1.tests) ? $0 : $0 | $1.relations }
+  }
+
+  /// Whether, within a statement, rows and values depend on slots and the rounds of recursions alone, and computing them does
+  /// nothing else. Functions of users run as often as they are called.
+  private func isPure(_ plan: LogicalPlan, _ expressions: [TypedExpression]) -> Bool {
+    var isPure = !binder.callsVolatileRoutines && plan.isRepeatable && expressions.allSatisfy(self.isPure)
+    plan.forEachNode { node in
+      isPure = isPure && !mustStop() && readsSameRows(node) && node.expressions.allSatisfy(self.isPure)
+    }
+    return isPure
+  }
+
+  private func isPure(_ expression: TypedExpression) -> Bool {
+    guard !expression.callsVolatile, !expression.callsUsersFunction else { return false }
+    return !expression.contains { part in
+      guard case .subplan(let id, _) = part.node else { return false }
+      let isPure = pureSubqueries[id] ?? isPure(binder.subqueries[id].query)
+      pureSubqueries[id] = isPure
+      return !isPure
+    }
+  }
+
+  private func isPure(_ query: BoundQuery) -> Bool { isPure(query.plan, query.columns.map(\.expression)) }
+
+  private func readsSameRows(_ node: LogicalPlan) -> Bool {
+    switch node {
+    // Sequences are among them, which are read as they are now.
+    case .system, .lock: return false
+    case .function(let function), .projectSet(_, let function):
+      return function.items.allSatisfy { if case .set(let set, _) = $0.call { set.routine == 0 } else { true } }
+    case .common(let id, _, _):
+      if let known = pureCommonTables[id] { return known }
+      guard case .query(let query) = binder.commonTables[id].body else { return true }
+      let isPure = isPure(query)
+      pureCommonTables[id] = isPure
+      return isPure
+    case .oneRow, .scan, .values, .constants, .filter, .project, .join, .aggregate, .window, .distinct, .sort, .barrier,
+      .limit, .setOperation, .recursive, .working:
+      return true
+    }
+  }
+}
