@@ -278,6 +278,7 @@ final class RecursiveSource: EvaluatingSource {
       round.removeAll()
       isStepping = true
       rounds += 1
+      for subplan in state.subplans { subplan.beginRound(of: node.id) }
       for common in state.commons where common.recursions.contains(node.id) { common.forget() }
       try step.open()
     }

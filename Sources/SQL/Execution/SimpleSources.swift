@@ -178,6 +178,7 @@ final class LimitSource: EvaluatingSource {
 
   override func open() throws(SQLError) {
     refresh()
+    arena.reset()
     remaining = unsafe try Self.number(count, "LIMIT", frame, &context) ?? .max
     passing = unsafe try Self.number(offset, "OFFSET", frame, &context) ?? 0
     last = []
@@ -209,6 +210,7 @@ final class LimitSource: EvaluatingSource {
 
   private func nextTie() throws(SQLError) -> Bool {
     guard !last.isEmpty, try input.next() else { return false }
+    arena.reset()
     for (index, tie) in ties.enumerated() {
       if unsafe tie.order.compare(try tie.expression.value(frame, &context), last[index]) != 0 {
         last = []

@@ -221,6 +221,7 @@ final class TopNSource: EvaluatingSource {
     sequence = []
     position = 0
     isFilled = false
+    arena.reset()
     let n = unsafe try LimitSource.number(count, "LIMIT", frame, &context) ?? .max
     let skip = unsafe try LimitSource.number(offset, "OFFSET", frame, &context) ?? 0
     let (sum, overflow) = n.addingReportingOverflow(skip)

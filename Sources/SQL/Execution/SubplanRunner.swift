@@ -36,10 +36,17 @@ final class SubplanRunner {
   func forget() {
     isKnown = false
     constant = nil
+    resultArena.reset()
     unread = ([], [])
     rows = nil
     list = nil
     hashed?.forget()
+  }
+
+  func beginRound(of recursion: Int) {
+    guard planned.recursions.contains(recursion) else { return }
+    close()
+    forget()
   }
 
   /// A correlated subquery is about to be asked again: its cursors go on from there.

@@ -144,7 +144,7 @@ final class JoinPlanner {
     guard let best = order.best(), !planner.mustStop() else {
       return planner.isStopped ? PlanNode(.empty, rows: 0, cost: 0) : finish(build(written))
     }
-    let found = build(best.tree)
+    let found = build(best.tree, limit: limit)
     return finish(inOrder(wanted, limit, otherwise: found.node) ?? found)
   }
 
@@ -155,13 +155,13 @@ final class JoinPlanner {
     cluster.leaves.indices.dropFirst().reduce(.relation(0)) { .join($0, .relation($1)) }
   }
 
-  private func build(_ tree: JoinOrder.Tree) -> Part {
+  private func build(_ tree: JoinOrder.Tree, limit: Double? = nil) -> Part {
     switch tree {
     case .relation(let index): return part(index, bases[index])
     case .join(let left, let right):
-      let (a, b) = (build(left), build(right))
+      let (a, b) = (build(left, limit: limit), build(right, limit: limit))
       let isWaiting = a.leaf.map { order.relations[$0].requires != 0 } ?? false
-      return isWaiting ? join(b, a) : join(a, b)
+      return isWaiting ? join(b, a, limit: limit) : join(a, b, limit: limit)
     }
   }
 
@@ -181,8 +181,8 @@ final class JoinPlanner {
     let conditions = kind == .inner ? cluster.equalities(a.set, b.set) + fresh : leaf!.on
     let above = kind == .inner ? [] : fresh
     let needed = cluster.needed(behind: set).union(planner.slots(above))
-    let join = Join(kind: kind, conditions: conditions, rows: rows, needed: needed, limit: limit)
-    let joined = keepsOrder ? looked(a, b, join) ?? tried(a, b, join) : cheapest(a, b, join)
+    let join = Join(kind: kind, conditions: conditions, rows: rows, needed: needed, isReadToEnd: limit == nil)
+    let joined = keepsOrder ? looked(a, b, join, taken: limit) ?? tried(a, b, join) : cheapest(a, b, join)
     var node = planner.filtered(joined, above)
     node.rows = rows
     let slots = kind == .semi || kind == .anti ? a.slots : a.slots.union(b.slots)
@@ -342,7 +342,7 @@ final class JoinPlanner {
     var conditions: [TypedExpression]
     var rows: Double
     var needed: SlotSet
-    var limit: Double?
+    var isReadToEnd: Bool
   }
 
   private func cheapest(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
@@ -354,7 +354,8 @@ final class JoinPlanner {
     if !isLateral {
       candidates.append(
         planner.joinedAsWhole(
-          join.kind, marked(a), a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed))
+          join.kind, marked(a), a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed,
+          isReadToEnd: join.isReadToEnd))
     }
     return candidates.min { $0.cost < $1.cost }!
   }
@@ -366,11 +367,11 @@ final class JoinPlanner {
   }
 
   /// For each row of `a`, the rows of `b` by an index.
-  private func looked(_ a: Part, _ b: Part, _ join: Join) -> PlanNode? {
+  private func looked(_ a: Part, _ b: Part, _ join: Join, taken: Double? = nil) -> PlanNode? {
     guard let leaf = b.leaf, lookup(leaf, from: a.set) != nil,
       let one = makeLookup(leaf, from: a.set, needed: join.needed)
     else { return nil }
-    let asked = a.node.rows * min(1, (join.limit ?? .infinity) / max(join.rows, 1))
+    let asked = a.node.rows * min(1, (taken ?? .infinity) / max(join.rows, 1))
     let kept = planner.memoized(
       one, of: cluster.leaves[leaf], by: join.conditions, outer: (asked, a.slots),
       saved: b.slots.intersection(join.needed).sorted())

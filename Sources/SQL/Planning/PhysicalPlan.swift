@@ -191,6 +191,8 @@ package struct PlannedSubquery: Sendable {
   package var isJoined: Bool
   package var keys: Keys?
   var memoize: MemoizePlan?
+  /// Those of which it reads the last round: what it keeps holds for one round only.
+  var recursions: Set<Int>
 
   /// An EXISTS that is correlated by equalities alone, without those: see HashedExistence.
   package struct Keys: Sendable {

@@ -209,7 +209,7 @@ extension Planner {
   /// Joins two sides that are both read as a whole: by a hash table over one of them, or every row with every other.
   func joinedAsWhole(
     _ kind: JoinKind, _ left: PlanNode, _ leftSlots: SlotSet, _ right: PlanNode, _ rightSlots: SlotSet,
-    _ conditions: [TypedExpression], rows: Double, needed: SlotSet
+    _ conditions: [TypedExpression], rows: Double, needed: SlotSet, isReadToEnd: Bool = true
   ) -> PlanNode {
     var keys: [HashKey] = []
     var others: [TypedExpression] = []
@@ -221,8 +221,14 @@ extension Planner {
     let leftSaved = leftSlots.intersection(used).sorted()
     let rightSaved = rightSlots.intersection(used).sorted()
     let cost = left.cost + right.cost
-    // Any other join than an inner one goes along its left side.
-    let keepsLeft = kind == .inner && Self.isBetterKept(left, than: right)
+    // The smaller side is kept, or one that then need not be read again. Any other join than an inner one goes along its left
+    // side.
+    var keepsLeft = kind == .inner && left.rows < right.rows
+    if kind == .inner, isReadToEnd, left.isSteady != right.isSteady {
+      let saved =
+        left.isSteady ? slots(keys.map(\.probe)).sorted() + leftSaved : slots(keys.map(\.build)).sorted() + rightSaved
+      if isWorthKeeping(left.isSteady ? left : right, saved) { keepsLeft = left.isSteady }
+    }
     if keys.isEmpty, kind != .full {
       if keepsLeft {
         return product(kind, right, left, residual, saved: leftSaved, cost: cost, rows: rows)
@@ -242,13 +248,6 @@ extension Planner {
         kind, probe: left, build: right, keys: keys, condition: residual, buildSlots: rightSaved, probeSlots: leftSaved),
       rows: rows, startup: right.cost + right.rows * Cost.hashBuild,
       cost: cost + JoinCost.hash(kept: right.rows, others: left.rows, output: rows))
-  }
-
-  /// The smaller side; or the one that then need not be read again, if it costs something and is likely to fit into memory.
-  private static func isBetterKept(_ side: PlanNode, than other: PlanNode) -> Bool {
-    func isSpared(_ node: PlanNode) -> Bool { node.isSteady && node.cost > 2 * Cost.leastRows && node.rows <= 500_000 }
-    return isSpared(side) == isSpared(other) || side.isSteady == other.isSteady
-      ? side.rows < other.rows : isSpared(side)
   }
 
   func product(

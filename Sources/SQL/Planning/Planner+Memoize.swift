@@ -13,6 +13,8 @@ package struct MemoizePlan: Sendable {
 
 extension Planner {
   private static let leastRowsMemoized = 100.0
+  private static let mostSteadyBytes = 64 << 20
+  private static let unknownSizeBytes = 1024.0
 
   /// The inner side of a join, kept where the rows of the outer one may repeat what it reads of them.
   ///
@@ -57,6 +59,23 @@ extension Planner {
     let varying = parts.reduce(0) { varies($1.plan, $1.tests) ? $0 | $1.relations : $0 }
     guard varying != 0 else { return 0 }
     return ~parts.reduce(varying) { $1.relations & ~$0 == 0 || isPure($1.plan, $1.tests) ? $0 : $0 | $1.relations }
+  }
+
+  /// Whether a steady side costs something, and is sure to fit into memory: on disk it would be written each time.
+  func isWorthKeeping(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
+    guard side.cost > 2 * Cost.leastRows else { return false }
+    let rowBytes = saved.reduce(Double(16 * (saved.count + 1))) { $0 + mostSizeBytes(of: $1) }
+    return side.rows * rowBytes <= Double(min(workMemoryBytes / 2, Self.mostSteadyBytes))
+  }
+
+  /// What the values of a slot take beside it, on average: no more than their table's rows do.
+  private func mostSizeBytes(of slot: FrameSlot) -> Double {
+    if case let size = binder.slotTypes[slot].id.info.length, size > 0 { return size > 8 ? Double(size) : 0 }
+    guard let (table, place) = tableColumn(slot), let sample = known(table)?.sample, !sample.rows.isEmpty else {
+      return Self.unknownSizeBytes
+    }
+    let rows = sample.rows.prefix(32)
+    return Double(rows.reduce(0) { $0 + $1.count } / rows.count) + sample.cut(place, of: table).sizeBytes
   }
 
   /// Whether, within a statement, rows and values depend on slots and the rounds of recursions alone, and computing them does

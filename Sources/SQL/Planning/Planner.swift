@@ -30,6 +30,7 @@ final class Planner {
   private(set) var isTooDeep = false
   /// `enable_memoize`.
   var mayMemoize = true
+  var workMemoryBytes = 0
   var pureSubqueries: [Int: Bool] = [:]
   var pureCommonTables: [Int: Bool] = [:]
   /// Set where the statement was told to end, or its plan wants too much memory: the plan is then not to be run.
@@ -156,14 +157,13 @@ final class Planner {
       let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
       let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
       let node = plan(subquery.essence, needed: slots(columns), limit: limit)
-      // Each round of a recursion may have other rows for the same values around.
-      let lasts = binder.recursions(aroundSubquery: id).isEmpty
-      let keeps = lasts && !joinedSubqueries.contains(id)
+      let isJoined = joinedSubqueries.contains(id)
       return PlannedSubquery(
-        bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty && lasts,
-        isJoined: joinedSubqueries.contains(id),
-        keys: keeps ? keys(of: subquery, otherwise: node) : nil,
-        memoize: keeps ? memoizePlan(of: subquery, columns: columns) : nil)
+        bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
+        isJoined: isJoined,
+        keys: isJoined ? nil : keys(of: subquery, otherwise: node),
+        memoize: isJoined ? nil : memoizePlan(of: subquery, columns: columns),
+        recursions: binder.recursions(aroundSubquery: id))
     }
     let commons = binder.commonTables.indices.map(commonTable)
     return PlannedStatement(

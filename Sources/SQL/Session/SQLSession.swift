@@ -456,6 +456,7 @@ package final class SQLSession {
       self.glance(at: table)
     }
     planner.mayMemoize = settings.isOn("enable_memoize")
+    planner.workMemoryBytes = workMemoryBytes
     return planner
   }
 

@@ -33,6 +33,21 @@ import Testing
     #expect(try loops(query) == 5)
   }
 
+  @Test(arguments: [("4MB", "count(*)", "", 1), ("64kB", "count(*)", "", 5), ("4MB", "1", "LIMIT 1", 5)])
+  func theLargerSideIsKeptOnlyIfItFitsAndAllRowsAreWanted(memory: String, column: String, limit: String, readings: Int)
+    throws
+  {
+    _ = session.lines("SET work_mem = '\(memory)'")
+    let join = "generate_series(k, 9) s JOIN generate_series(1, 9000) asked ON asked = s"
+    #expect(try loops("SELECT (SELECT \(column) FROM \(join) \(limit)) FROM generate_series(1, 5) k") == readings)
+  }
+
+  @Test func aSubqueryOverTheLastRoundRunsOnceInEach() throws {
+    let last = "(SELECT max(i + asked) FROM w, generate_series(i - i, 1) asked)"
+    let step = "WITH w AS (TABLE r) SELECT s FROM generate_series(1, 4) s WHERE s = \(last)"
+    #expect(try loops("WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL (\(step))) TABLE r") == 4)
+  }
+
   /// Few values; many that come round only after the first credit is spent; runs, and too many values, for the memory.
   @Test(
     arguments: [
