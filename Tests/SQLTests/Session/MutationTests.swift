@@ -21,7 +21,7 @@ import Testing
     }
     var words: [Substring] = []
     for statement in statements { words += statement.split(separator: " ") }
-    _ = session.lines("SET statement_timeout = '2s'; SET work_mem = '16MB'")
+    _ = session.lines("SET work_mem = '16MB'")
     for _ in 0..<1500 {
       var parts = statements[Int(random.below(statements.count))].split(separator: " ")
       for _ in 0...random.below(3) where !parts.isEmpty {
@@ -33,7 +33,7 @@ import Testing
         default: parts.swapAt(at, Int(random.below(parts.count)))
         }
       }
-      _ = session.lines(parts.joined(separator: " "))
+      session.run(parts.joined(separator: " "), within: "2s")
       if random.below(20) == 0 { _ = session.lines("ROLLBACK") }
     }
     _ = session.lines("ROLLBACK")
@@ -53,7 +53,7 @@ import Testing
     ]
     for name in GoldenScriptTests.scripts where name != "psql.golden" {
       let session = try TestSQL().session()
-      _ = session.lines("SET statement_timeout = '300ms'; SET work_mem = '8MB'")
+      _ = session.lines("SET work_mem = '8MB'")
       let text = try String(contentsOf: GoldenScriptTests.folder.appending(path: name), encoding: .utf8)
       for line in text.split(separator: "\n") where line.hasPrefix("> ") && line.hasSuffix(";") {
         var statement = ""
@@ -77,12 +77,20 @@ import Testing
           }
         }
         flush()
-        _ = session.lines(statement)
+        session.run(statement, within: "300ms")
         // The unchanged statement keeps the script's tables coming.
-        _ = session.lines(String(line.dropFirst(2)))
+        session.run(String(line.dropFirst(2)), within: "300ms")
       }
       _ = session.lines("ROLLBACK")
       #expect(session.lines("SELECT 1 AS one") == ["one", "1"], "\(name)")
     }
+  }
+}
+
+extension SQLSession {
+  /// The limit is set each time: statements of the scripts lift it, and a changed recursion may have no end.
+  fileprivate func run(_ statement: String, within time: String) {
+    _ = lines("SET statement_timeout = '\(time)'")
+    _ = lines(statement)
   }
 }
