@@ -63,7 +63,7 @@ final class MemoizeSource: RowSource {
   private func missed(_ table: MemoTable, _ hash: UInt32) {
     missesSinceHit? += 1
     guard !table.isFull else {
-      // What is kept has served, and does no longer: the rows around come in order.
+      // Hits, then only misses: the rows around come in order, and are past what is kept.
       if let missesSinceHit, missesSinceHit > table.count { forget() }
       return
     }

@@ -12,7 +12,7 @@ struct SteadySources {
 
   func contains(_ source: RowSource) -> Bool { sources[ObjectIdentifier(source)] != nil }
 
-  /// Whether what it keeps still holds; if not, it is no longer among them.
+  /// Whether what it keeps still holds; if not, it is removed.
   mutating func confirm(_ source: RowSource) -> Bool {
     if sources[ObjectIdentifier(source)]?.settings == source.state.services.settingsGeneration { return true }
     sources[ObjectIdentifier(source)] = nil

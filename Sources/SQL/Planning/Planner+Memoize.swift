@@ -61,7 +61,7 @@ extension Planner {
     return ~parts.reduce(varying) { $1.relations & ~$0 == 0 || isPure($1.plan, $1.tests) ? $0 : $0 | $1.relations }
   }
 
-  /// Whether a steady side costs something, and is sure to fit into memory: on disk it would be written each time.
+  /// Whether a steady side costs something, and is expected to fit into memory: on disk it would be written each time.
   func isWorthKeeping(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
     guard side.cost > 2 * Cost.leastRows else { return false }
     let rowBytes = saved.reduce(Double(16 * (saved.count + 1))) { $0 + mostSizeBytes(of: $1) }

@@ -448,7 +448,7 @@ struct Settings: Sendable {
     return "\(number)\(unit)"
   }
 
-  /// What no plan depends on, as none does on settings with a dot.
+  /// What no answer of a plan depends on, as none does on settings with a dot.
   private static let besideMeaning: Set<String> = [
     "application_name", "idle_in_transaction_session_timeout", "idle_session_timeout", "is_superuser", "lock_timeout",
     "statement_timeout", "synchronous_commit", "work_mem",
