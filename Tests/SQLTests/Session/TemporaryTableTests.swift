@@ -50,6 +50,20 @@ import Transactions
     #expect(test.log.durableCount - before == (waits ? 1 : 0))
   }
 
+  @Test func nothingMovesIntoOrOutOfTheirSchema() throws {
+    let test = try TestSQL()
+    let session = test.session()
+    _ = session.lines("CREATE TABLE lasting AS SELECT 1 a; CREATE TEMP TABLE t (a int); CREATE TEMP SEQUENCE s")
+    _ = session.lines("CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 1'")
+    for (object, schema) in [
+      ("TABLE t", "public"), ("SEQUENCE s", "public"), ("TABLE lasting", "pg_temp"), ("FUNCTION f()", "pg_temp"),
+    ] {
+      let answer = session.lines("ALTER \(object) SET SCHEMA \(schema)").first
+      #expect(answer == "ERROR 0A000: cannot move objects into or out of temporary schemas", "\(object)")
+    }
+    #expect(test.session().lines("TABLE lasting") == ["a", "1"])
+  }
+
   @Test func nothingStaysWhenTheSessionEnds() throws {
     let test = try TestSQL()
     _ = test.session().lines("CREATE TABLE lasting (a int PRIMARY KEY)")

@@ -233,6 +233,14 @@ extension DefinitionRunner {
     try put(.table(record))
   }
 
+  /// For SET SCHEMA. A table that was ever temporary would lose its rows with the session.
+  func requireLasting(from old: ObjectID, to new: ObjectID) throws(SQLError) {
+    guard old == .temporarySchema || new == .temporarySchema else { return }
+    throw SQLError(
+      .featureNotSupported, "cannot move objects into or out of temporary schemas",
+      hint: "Create the object in the other schema; CREATE TABLE … AS copies rows.")
+  }
+
   func alterSchema(_ alter: Syntax.AlterSchema) throws(SQLError) -> String {
     let tag = "ALTER \(alter.kind.rawValue.uppercased())"
     if alter.kind == .type || alter.kind == .domain {
@@ -245,6 +253,7 @@ extension DefinitionRunner {
     }
     let schema = try schema(
       for: Syntax.QualifiedName([alter.schema.text, relation.name], position: alter.schema.position))
+    try requireLasting(from: relation.schema, to: schema.id)
     if try catalog().relation(relation.name, in: schema.id) != nil {
       throw SQLError(.duplicateTable, "relation \"\(relation.name)\" already exists in schema \"\(schema.name)\"")
     }

@@ -381,6 +381,7 @@ extension DefinitionRunner {
       routine.owner = owner.id
     case .schema(let name):
       let schema = try schema(for: Syntax.QualifiedName([name.text, routine.name], position: name.position))
+      try requireLasting(from: routine.schema, to: schema.id)
       try mustBeFree(routine.name, schema.id)
       try mustBeUnused()
       routine.schema = schema.id

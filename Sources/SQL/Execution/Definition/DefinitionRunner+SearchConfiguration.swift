@@ -100,6 +100,7 @@ extension DefinitionRunner {
     if let name { moved.name = name }
     if let place {
       moved.schema = try schema(for: Syntax.QualifiedName([place.text, found.name], position: place.position)).id
+      try requireLasting(from: found.schema, to: moved.schema)
     }
     let schema = catalog.schema(moved.schema)?.name ?? "?"
     guard catalog.ownSearchConfiguration(moved.name, in: schema) == nil else {

@@ -172,6 +172,7 @@ extension DefinitionRunner {
     let schema = try schema(
       for: Syntax.QualifiedName([alter.schema.text, type.name], position: alter.schema.position))
     if schema.id == type.schema { return }
+    try requireLasting(from: type.schema, to: schema.id)
     try requireFreeType(type.name, schema)
     let name = type.name
     try rewriteUses(of: type) { (written: inout Syntax.QualifiedName) in
