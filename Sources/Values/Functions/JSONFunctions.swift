@@ -18,7 +18,7 @@ extension FunctionRegistry {
           throw SQLError(
             .invalidParameterValue, "cannot get array length of \(kind == .object ? "a non-array" : "a scalar")")
         }
-        return Value(try isBinary ? JSONOutlines.count(a[0].bytes, &c) : JSONRaw.count(a[0].bytes))
+        return Value(try isBinary ? JSONOutlines.count(a[0].bytes, .of(a[0].bytes, &c)) : JSONRaw.count(a[0].bytes))
       }
       scalar("\(prefix)_strip_nulls", [type], type) { (a, c) throws(SQLError) in
         var buffer = ByteBuffer(capacity: a[0].bytes.count)
@@ -38,13 +38,11 @@ extension FunctionRegistry {
   }
 
   private mutating func addBinaryJSON() {
-    infix("@>", .jsonb, .jsonb, .bool, commutator: "<@") { (a, _) throws(SQLError) in
-      var meter = StopMeter()
-      return Value(try JSONFunctions.contains(a[0].bytes, a[1].bytes, 0, &meter))
+    infix("@>", .jsonb, .jsonb, .bool, commutator: "<@") { (a, c) throws(SQLError) in
+      Value(try JSONContainment.contains(a[0].bytes, a[1].bytes, &c))
     }
-    infix("<@", .jsonb, .jsonb, .bool, commutator: "@>") { (a, _) throws(SQLError) in
-      var meter = StopMeter()
-      return Value(try JSONFunctions.contains(a[1].bytes, a[0].bytes, 0, &meter))
+    infix("<@", .jsonb, .jsonb, .bool, commutator: "@>") { (a, c) throws(SQLError) in
+      Value(try JSONContainment.contains(a[1].bytes, a[0].bytes, &c))
     }
     infix("?", .jsonb, .text, .bool) { (a, c) throws(SQLError) in
       Value(try JSONFunctions.has(a[0].bytes, a[1].bytes, &c))
@@ -241,35 +239,6 @@ enum JSONFunctions {
     var cursor = JSONRaw.Cursor(text, .array)
     while try cursor.next() { if try isKey(cursor.value) { return true } }
     return try isKey(text)
-  }
-
-  /// Of jsonb, in which equal keys and strings have equal bytes.
-  static func contains(_ a: Bytes, _ b: Bytes, _ depth: Int, _ meter: inout StopMeter) throws(SQLError) -> Bool {
-    guard depth < JSONText.depthLimit else { throw JSONText.tooDeep() }
-    try meter.spend(a.count + b.count)
-    let (kind, wantedKind) = (JSONKind(a), JSONKind(b))
-    func hasElement(_ wanted: Bytes) throws(SQLError) -> Bool {
-      var own = JSONRaw.Cursor(a, .array)
-      while try own.next() { if try contains(own.value, wanted, depth + 1, &meter) { return true } }
-      return false
-    }
-    // A document that is an array contains a scalar that is one of its elements.
-    if depth == 0, kind == .array, wantedKind.isScalar { return try hasElement(b) }
-    guard kind == wantedKind else { return false }
-    if kind.isScalar { return kind == .number ? JSONOrder.digits(a).equals(JSONOrder.digits(b)) : a.equals(b) }
-    var (own, wanted) = (JSONRaw.Cursor(a, kind), JSONRaw.Cursor(b, kind))
-    while try wanted.next() {
-      guard kind == .object else {
-        if try hasElement(wanted.value) { continue }
-        return false
-      }
-      // The keys of both are in one order.
-      repeat {
-        guard try own.next() else { return false }
-      } while !own.key.equals(wanted.key)
-      guard try contains(own.value, wanted.value, depth + 1, &meter) else { return false }
-    }
-    return true
   }
 
   /// A jsonb with a line for each member and element.

@@ -14,9 +14,12 @@ enum JSONStep {
   case item(Int)
 
   func find(in text: Bytes, isBinary: Bool, _ context: inout EvaluationContext) throws(SQLError) -> Bytes? {
-    guard isBinary, JSONOutlines.sizesBytes.contains(text.count), let outlines = unsafe context.host?.outlines else {
-      return try read(text, isBinary: isBinary)
-    }
+    try isBinary ? find(in: text, JSONOutlines.of(text, &context)) : read(text, isBinary: false)
+  }
+
+  /// In a jsonb.
+  func find(in text: Bytes, _ outlines: JSONOutlines?) throws(SQLError) -> Bytes? {
+    guard JSONOutlines.sizesBytes.contains(text.count), let outlines else { return try read(text, isBinary: true) }
     return try outlines.find(self, in: text)
   }
 
@@ -47,9 +50,14 @@ package final class JSONOutlines {
 
   package init() {}
 
+  /// The session's, unless the document is too small to have one.
+  static func of(_ text: Bytes, _ context: inout EvaluationContext) -> JSONOutlines? {
+    text.count < sizesBytes.lowerBound ? nil : unsafe context.host?.outlines
+  }
+
   /// How many elements a jsonb array has.
-  static func count(_ text: Bytes, _ context: inout EvaluationContext) throws(SQLError) -> Int {
-    guard sizesBytes.contains(text.count), let outlines = unsafe context.host?.outlines else {
+  static func count(_ text: Bytes, _ outlines: JSONOutlines?) throws(SQLError) -> Int {
+    guard sizesBytes.contains(text.count), let outlines else {
       return try JSONRaw.count(text)
     }
     let place = outlines.place(of: text)

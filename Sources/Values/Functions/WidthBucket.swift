@@ -54,6 +54,7 @@ enum WidthBucket {
     if view.mayHaveNulls, try view.values.contains(where: \.isNull) {
       throw SQLError(SQLState(rawValue: "22004"), "thresholds array must not contain NULLs")
     }
+    if let found = view.countOfIntegers(upTo: x) { return Value(found) }
     guard let order = ValueOrder(view.element) else { return .null }
     var (low, high) = (0, view.count)
     while low < high {

@@ -137,6 +137,22 @@ package struct ArrayView {
   }
 
   var mayHaveNulls: Bool { bitmap != 0 }
+
+  /// How many elements, which rise and are not null, are at most `bound`; nil unless they are stored as integers.
+  func countOfIntegers(upTo bound: Value) -> Int? {
+    func search<T: FixedWidthInteger & BitwiseCopyable>(_: T.Type) -> Int {
+      var (low, high) = (0, count)
+      while low < high {
+        let middle = (low &+ high) >> 1
+        // Half of the comparisons go each way, so that a branch could not be foreseen.
+        let above = Int64(bytes.load(body &+ middle &* MemoryLayout<T>.size, as: T.self)) > bound.int ? -1 : 0
+        high &+= (middle &- high) & above
+        low &+= (middle &+ 1 &- low) & ~above
+      }
+      return low
+    }
+    return storage == .int32 ? search(Int32.self) : storage == .int64 ? search(Int64.self) : nil
+  }
   private var isPlain: Bool { dimensions == 1 && bitmap == 0 }
 
   /// PostgreSQL's array_cmp: elements, then the number of them, then the dimensions.

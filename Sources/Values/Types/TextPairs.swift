@@ -32,30 +32,46 @@ package struct TextPairs {
   /// Nil where the bytes are not in the form.
   private static func read(_ bytes: Bytes) throws(SQLError) -> [Pair]? {
     var place = 0
-    func length() -> Int? {
-      guard place + 4 <= bytes.count else { return nil }
-      defer { place += 4 }
-      return Int(bytes.load(place, as: Int32.self).byteSwapped)
-    }
-    func text(_ count: Int) -> Bytes? {
-      guard count >= 0, place + count <= bytes.count else { return nil }
-      defer { place += count }
-      return bytes[place..<place + count]
-    }
-    guard let count = length(), count >= 0, count <= bytes.count / 8 else { return nil }
+    guard let count = length(bytes, &place), count >= 0, count <= bytes.count / 8 else { return nil }
     try StatementMemory.require(count * MemoryLayout<Pair>.stride)
     var list: [Pair] = []
     list.reserveCapacity(count)
     for _ in 0..<count {
-      guard let name = length().flatMap(text), let size = length() else { return nil }
-      guard size != -1 else {
-        list.append((name, nil))
-        continue
-      }
-      guard let value = text(size) else { return nil }
-      list.append((name, value))
+      guard let pair = pair(bytes, &place) else { return nil }
+      list.append(pair)
     }
     return place == bytes.count ? list : nil
+  }
+
+  @inline(__always) private static func length(_ bytes: Bytes, _ place: inout Int) -> Int? {
+    guard place + 4 <= bytes.count else { return nil }
+    defer { place += 4 }
+    return Int(bytes.load(place, as: Int32.self).byteSwapped)
+  }
+
+  @inline(__always) private static func pair(_ bytes: Bytes, _ place: inout Int) -> Pair? {
+    guard let nameSize = length(bytes, &place), nameSize >= 0 else { return nil }
+    let name = place..<place + nameSize
+    place = name.upperBound
+    guard let size = length(bytes, &place), size >= -1, place + size <= bytes.count else { return nil }
+    guard size >= 0 else { return (bytes[name], nil) }
+    place += size
+    return (bytes[name], bytes[place - size..<place])
+  }
+
+  /// As the subscript, for one name alone: no list is made, and longer names are not read.
+  static func find(_ name: Bytes, in value: Value) throws(SQLError) -> Bytes?? {
+    let bytes = value.bytes
+    var place = 4
+    while place < bytes.count {
+      guard let pair = pair(bytes, &place) else { throw damaged() }
+      if pair.name.count < name.count { continue }
+      if pair.name.count > name.count { break }
+      if !name.isEmpty, pair.name[0] < name[0] { continue }
+      let order = pair.name.compare(name)
+      if order >= 0 { return order == 0 ? .some(pair.value) : nil }
+    }
+    return nil
   }
 
   /// The value of a name; nil where there is none, null within where that is the value.

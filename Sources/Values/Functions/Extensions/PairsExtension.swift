@@ -75,7 +75,7 @@ extension Extension {
   private static let searched: [ScalarFunction] =
     [
       ScalarFunction("fetchval", [.hstore, .text], returns: .text) { (a, _) throws(SQLError) in
-        value(try TextPairs(a[0])[a[1].bytes] ?? nil)
+        value(try TextPairs.find(a[1].bytes, in: a[0]) ?? nil)
       },
       ScalarFunction("slice_array", [.hstore, texts], returns: texts) { (a, c) throws(SQLError) in
         let pairs = try TextPairs(a[0])
@@ -104,12 +104,12 @@ extension Extension {
     ]
     + ["exist", "isexists"].map { name in
       ScalarFunction(name, [.hstore, .text], returns: .bool) { (a, _) throws(SQLError) in
-        Value(try TextPairs(a[0])[a[1].bytes] != nil)
+        Value(try TextPairs.find(a[1].bytes, in: a[0]) != nil)
       }
     }
     + ["defined", "isdefined"].map { name in
       ScalarFunction(name, [.hstore, .text], returns: .bool) { (a, _) throws(SQLError) in
-        Value(try (TextPairs(a[0])[a[1].bytes] ?? nil) != nil)
+        Value(try (TextPairs.find(a[1].bytes, in: a[0]) ?? nil) != nil)
       }
     }
 

@@ -19,8 +19,9 @@ struct JSONPathExecutor {
   private let arena: Arena
   /// Where the session's zone may be asked for.
   private let format: TextFormat?
-  /// The array whose elements are being named: what `last` is.
-  private var innermostCount: Int?
+  private let outlines: JSONOutlines?
+  /// The array whose elements are being named, and their count once it is known: what `last` is.
+  private var innermost: (array: Bytes, count: Int?)?
   private var ignoresStructure: Bool
   /// What is an error wherever it stands, also inside a predicate: a variable that nobody gave, and the statement's end.
   private var fatal: SQLError? { didSet { isOver = true } }
@@ -32,9 +33,9 @@ struct JSONPathExecutor {
   /// The stack. In the end the items of the path, or those before an error.
   private(set) var found: [JSONItem] = []
 
-  init(_ path: JSONPath, _ root: Bytes, _ variables: Bytes, _ arena: Arena, _ format: TextFormat?) {
+  init(_ path: JSONPath, _ root: Bytes, _ variables: Bytes, isZoned: Bool, _ context: inout EvaluationContext) {
     (self.path, self.root, self.variables) = (path, JSONItem(root), variables)
-    (self.arena, self.format) = (arena, format)
+    (arena, format, outlines) = (context.arena, isZoned ? context.format : nil, .of(root, &context))
     (isLax, ignoresStructure) = (!path.isStrict, !path.isStrict)
     found.reserveCapacity(12)
   }
@@ -62,6 +63,19 @@ struct JSONPathExecutor {
     }
     try spend(cursor.range.count)
     return true
+  }
+
+  /// The same for whatever else reads `text`.
+  private mutating func reading<T>(_ text: Bytes, _ body: () throws(SQLError) -> T) throws(SQLError) -> T {
+    try spend(text.count)
+    do throws(SQLError) { return try body() } catch {
+      fatal = fatal ?? error
+      throw error
+    }
+  }
+
+  private mutating func find(_ step: JSONStep, in text: Bytes) throws(SQLError) -> JSONItem? {
+    try reading(text) { [outlines] () throws(SQLError) in try step.find(in: text, outlines) }.map { JSONItem($0) }
   }
 
   private mutating func addChildren(of item: JSONItem) throws(SQLError) {
@@ -92,10 +106,15 @@ struct JSONPathExecutor {
     case .root: found.append(root)
     case .current: found.append(current)
     case .last:
-      guard let innermostCount else {
+      guard let (array, known) = innermost else {
         throw Self.failure("22023", "evaluating jsonpath LAST outside of array subscript")
       }
-      add(innermostCount - 1)
+      let count =
+        if let known { known } else {
+          try reading(array) { [outlines] () throws(SQLError) in try JSONOutlines.count(array, outlines) }
+        }
+      innermost = (array, count)
+      add(count - 1)
     case .literal(let json): found.append(JSONItem(arena.copy(json)))
     case .variable(let name):
       guard let value = try member(variables, name) else {
@@ -134,13 +153,7 @@ struct JSONPathExecutor {
   }
 
   private mutating func member(_ object: Bytes, _ name: String) throws(SQLError) -> JSONItem? {
-    let key = arena.copy(name)
-    var cursor = JSONRaw.Cursor(object, .object)
-    while try advance(&cursor) {
-      let order = try cursor.order(to: key)
-      if order >= 0 { return order == 0 ? JSONItem(cursor.value) : nil }
-    }
-    return nil
+    try find(.member(arena.copy(name)), in: object)
   }
 
   private static func passesLevels(_ expression: JSONPath.Expression) -> Bool {
@@ -274,21 +287,26 @@ struct JSONPathExecutor {
       if ignoresStructure { return }
       throw Self.failure("22039", "jsonpath array accessor can only be applied to an array")
     }
+    let outer = innermost
+    defer { innermost = outer }
+    var outOfBounds: SQLError { Self.failure("22033", "jsonpath array subscript is out of bounds") }
+    // For one element those behind it are not read.
+    if item.kind == .array, ranges.count == 1, ranges[0].to == nil {
+      innermost = (item.text, nil)
+      let index = try index(ranges[0].from, item)
+      if index >= 0, let element = try find(.item(index), in: item.text) { return found.append(element) }
+      if ignoresStructure { return }
+      throw outOfBounds
+    }
     let start = found.count
     if item.kind == .array { try addChildren(of: item) } else { found.append(item) }
     let count = found.count - start
-    let outer = innermostCount
-    innermostCount = count
-    defer {
-      innermostCount = outer
-      drop(start..<start + count)
-    }
+    innermost = (item.text, count)
+    defer { drop(start..<start + count) }
     for range in ranges {
       let from = try index(range.from, item)
       let to = try range.to.map { (e) throws(SQLError) in try self.index(e, item) } ?? from
-      guard ignoresStructure || (from >= 0 && from <= to && to < count) else {
-        throw Self.failure("22033", "jsonpath array subscript is out of bounds")
-      }
+      guard ignoresStructure || (from >= 0 && from <= to && to < count) else { throw outOfBounds }
       for index in stride(from: max(from, 0), through: min(to, count - 1), by: 1) {
         try spend()
         found.append(found[start + index])

@@ -8,10 +8,10 @@ extension FunctionRegistry {
   mutating func addJSONPaths() {
     for (suffix, isZoned) in [("", false), ("_tz", true)] { addJSONPaths(suffix, isZoned: isZoned) }
     infix("@?", .jsonb, .jsonpath, .bool) { (a, c) throws(SQLError) in
-      try JSONPathFunctions.exists(a, silent: true, c.arena, nil)
+      try JSONPathFunctions.exists(a, silent: true, isZoned: false, &c)
     }
     infix("@@", .jsonb, .jsonpath, .bool) { (a, c) throws(SQLError) in
-      try JSONPathFunctions.matches(a, silent: true, c.arena, nil)
+      try JSONPathFunctions.matches(a, silent: true, isZoned: false, &c)
     }
   }
 
@@ -20,14 +20,14 @@ extension FunctionRegistry {
     let defaults: [Datum] = [.text("{}"), .bool(false)]
     let volatility = isZoned ? Volatility.stable : .immutable
     scalar("jsonb_path_exists" + suffix, arguments, .bool, volatility, defaults: defaults) { (a, c) throws(SQLError) in
-      try JSONPathFunctions.exists(a, silent: a[3].bool, c.arena, isZoned ? c.format : nil)
+      try JSONPathFunctions.exists(a, silent: a[3].bool, isZoned: isZoned, &c)
     }
     scalar("jsonb_path_match" + suffix, arguments, .bool, volatility, defaults: defaults) { (a, c) throws(SQLError) in
-      try JSONPathFunctions.matches(a, silent: a[3].bool, c.arena, isZoned ? c.format : nil)
+      try JSONPathFunctions.matches(a, silent: a[3].bool, isZoned: isZoned, &c)
     }
     scalar("jsonb_path_query_array" + suffix, arguments, .jsonb, volatility, defaults: defaults) {
       (a, c) throws(SQLError) in
-      let found = try JSONPathFunctions.items(a, silent: a[3].bool, c.arena, isZoned ? c.format : nil).found
+      let found = try JSONPathFunctions.items(a, silent: a[3].bool, isZoned: isZoned, &c).found
       var buffer = ByteBuffer()
       buffer.append(UInt8(ascii: "["))
       for item in found {
@@ -40,7 +40,7 @@ extension FunctionRegistry {
     }
     scalar("jsonb_path_query_first" + suffix, arguments, .jsonb, volatility, defaults: defaults) {
       (a, c) throws(SQLError) in
-      let found = try JSONPathFunctions.items(a, silent: a[3].bool, c.arena, isZoned ? c.format : nil).found
+      let found = try JSONPathFunctions.items(a, silent: a[3].bool, isZoned: isZoned, &c).found
       return JSONRaw.value(found.first?.json(c.arena))
     }
     let name = "jsonb_path_query" + suffix
@@ -49,7 +49,7 @@ extension FunctionRegistry {
         SetFunction(name, Array(arguments.prefix(count)), columns: [(name: name, type: .jsonb)], volatility) {
           (a, c) throws(SQLError) in
           let silent = a.count > 3 && a[3].bool
-          let found = try JSONPathFunctions.items(a, silent: silent, c.arena, isZoned ? c.format : nil).found
+          let found = try JSONPathFunctions.items(a, silent: silent, isZoned: isZoned, &c).found
           var values: [Value] = []
           var meter = StopMeter()
           for item in found {
@@ -65,9 +65,9 @@ extension FunctionRegistry {
 enum JSONPathFunctions {
   /// The items, and whether an error that is not to be told ended them.
   ///
-  /// - Parameter format: with the zone of values that have none; nil where it may not be asked for.
+  /// - Parameter isZoned: whether values that have no zone may take the session's.
   static func items(
-    _ a: Arguments, silent: Bool, _ arena: Arena, _ format: TextFormat?, onlyExistence: Bool = false
+    _ a: Arguments, silent: Bool, isZoned: Bool, _ context: inout EvaluationContext, onlyExistence: Bool = false
   ) throws(SQLError) -> (found: [JSONItem], failed: Bool, isStrict: Bool) {
     let path = try JSONPath.of(a[1])
     var variables = Bytes("{}")
@@ -79,7 +79,7 @@ enum JSONPathFunctions {
           detail: "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.")
       }
     }
-    var executor = JSONPathExecutor(path, a[0].bytes, variables, arena, format)
+    var executor = JSONPathExecutor(path, a[0].bytes, variables, isZoned: isZoned, &context)
     do throws(SQLError) {
       try executor.run(onlyExistence: onlyExistence)
     } catch {
@@ -90,14 +90,18 @@ enum JSONPathFunctions {
     return (executor.found, false, path.isStrict)
   }
 
-  static func exists(_ a: Arguments, silent: Bool, _ arena: Arena, _ format: TextFormat?) throws(SQLError) -> Value {
-    let (found, failed, isStrict) = try items(a, silent: silent, arena, format, onlyExistence: true)
+  static func exists(_ a: Arguments, silent: Bool, isZoned: Bool, _ context: inout EvaluationContext) throws(SQLError)
+    -> Value
+  {
+    let (found, failed, isStrict) = try items(a, silent: silent, isZoned: isZoned, &context, onlyExistence: true)
     // A strict path says nothing unless all of it can be followed; a lax one ends with the first item.
     return failed && (found.isEmpty || isStrict) ? .null : Value(!found.isEmpty)
   }
 
-  static func matches(_ a: Arguments, silent: Bool, _ arena: Arena, _ format: TextFormat?) throws(SQLError) -> Value {
-    let found = try items(a, silent: silent, arena, format).found
+  static func matches(_ a: Arguments, silent: Bool, isZoned: Bool, _ context: inout EvaluationContext) throws(SQLError)
+    -> Value
+  {
+    let found = try items(a, silent: silent, isZoned: isZoned, &context).found
     if found.count == 1 {
       if found[0].kind == .boolean { return Value(found[0].text.count == 4) }
       if found[0].kind == .null { return .null }
