@@ -45,6 +45,8 @@ extension Activation {
     let changed: Value
     switch part {
     case .field(let name): changed = try field(name, value, type, parts.dropFirst(), old, wanted, target)
+    case .element(let subscripts) where parts.count == 1 && (wanted.id == .jsonb || wanted.id == .hstore):
+      changed = try member(subscripts, value, type, old, isJSON: wanted.id == .jsonb)
     case .element(let subscripts):
       changed = try element(subscripts, value, type, parts.dropFirst(), old, wanted, target)
     }
@@ -72,6 +74,25 @@ extension Activation {
     for index in attributes.indices { fields.append(try view?.value(index) ?? .null) }
     fields[place] = try put(value, type, at: rest, in: fields[place], attributes[place].type, target)
     return try TypeCodec.makeRecord(fields, attributes.map(\.type), evaluator.arena)
+  }
+
+  /// Of a jsonb or an hstore.
+  private func member(_ subscripts: [Piece], _ value: Value, _ type: SQLType, _ old: Value, isJSON: Bool)
+    throws(SQLError) -> Value
+  {
+    guard isJSON || subscripts.count == 1 else { throw TextPairs.severalSubscripts(at: nil) }
+    let arguments = ValueBuffer(subscripts.count + 2)
+    arguments[0] = old
+    var areNumbers: [Bool] = []
+    for (index, piece) in subscripts.enumerated() {
+      let (place, placeType) = try self.value(piece)
+      areNumbers.append(isJSON && (placeType.id == .int2 || placeType.id == .int4))
+      arguments[index + 1] = try convert(place, placeType, areNumbers[index] ? .int4 : .text).copied(
+        into: evaluator.arena)
+    }
+    arguments[subscripts.count + 1] = try convert(value, type, isJSON ? .jsonb : .text)
+    let function = isJSON ? JSONSubscripts.assignment(areNumbers) : TextPairs.assignment
+    return unsafe try function.body(arguments.arguments, &evaluator.context)
   }
 
   private func element(
