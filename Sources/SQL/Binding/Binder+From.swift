@@ -10,9 +10,20 @@ extension Binder {
       // LATERAL sees the items to its left: they are in the scope already. Others see only the queries around.
       let (right, namespace) = try reference(item, scope)
       try add(namespace, to: scope, at: nil)
+      if plan != nil { try deepen() }
       plan = plan.map { .join(.inner, $0, right, condition: nil) } ?? right
     }
     return plan ?? .oneRow
+  }
+
+  /// Items of FROM and windows are lists to the parser, but each is a level of the plan, over which much recurses. This counts
+  /// one, on top of those of the deepest query within.
+  func deepen() throws(SQLError) {
+    listLevels += 1
+    guard listLevels > Syntax.Limits.depth else { return }
+    throw SQLError(
+      .tooComplex, "statement too complex",
+      hint: "A query and those within it may have \(Syntax.Limits.depth) items of FROM and windows: split it.")
   }
 
   private func add(_ namespace: Namespace, to scope: Scope, at position: Int?) throws(SQLError) {

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -13,7 +14,7 @@ extension Binder {
     if let ranking = WindowFunction(rawValue: name), call.over != nil {
       return try rankingCall(ranking, call, scope, clause, at: position)
     }
-    let isAggregate = resolver.registry.functions(named: key).isAggregate
+    let isAggregate = call.withinGroup || resolver.registry.functions(named: key).isAggregate
     let inner: Clause = isAggregate ? (call.over == nil ? .aggregateArgument : .window) : clause
     var arguments: [TypedExpression] = []
     for argument in call.arguments {
@@ -261,15 +262,21 @@ extension Binder {
     return select.windows.count - 1
   }
 
-  private func bindWindow(_ syntax: Syntax.Window, _ scope: Scope) throws(SQLError) -> BoundWindow {
+  /// - Parameter depth: how many windows refer to this one, each to the next.
+  private func bindWindow(_ syntax: Syntax.Window, _ scope: Scope, depth: Int = 0) throws(SQLError) -> BoundWindow {
+    try StackGuard.check()
     var partition: [TypedExpression] = []
     var order: [SortKey] = []
     if let base = syntax.base {
-      guard let named = scope.select?.namedWindows.first(where: { $0.name.text == base.text }) else {
+      // More references than there are windows go in a circle.
+      guard let all = scope.select?.namedWindows, depth < all.count,
+        let named = all.first(where: { $0.name.text == base.text })
+      else {
         throw SQLError(
           .undefinedObject, "window \"\(base.text)\" does not exist", position: place(base.position))
       }
-      let bound = try bindWindow(named.window, scope)
+      try meter.spend(all.count)
+      let bound = try bindWindow(named.window, scope, depth: depth + 1)
       partition = bound.partition
       order = bound.order
       if !syntax.partitionBy.isEmpty {

@@ -11,6 +11,7 @@ extension Binder {
     try parts.rewrite { (expression) throws(SQLError) in try rewriter.rewrite(expression) }
     for grouping in parts.outerGroupings { try rewriter.addGrouping(grouping.arguments, grouping.slot) }
     let aggregates = rewriter.aggregates + parts.outerAggregates
+    for direct in aggregates.compactMap(\.call.directArgument) { try rewriter.check(direct: direct, parts.sets) }
     // HAVING alone makes one group of whatever there is: nothing has to be read for it.
     let node = AggregateNode(
       input: parts.hasGroupBy || !aggregates.isEmpty ? input : .oneRow, keys: parts.keys,
@@ -80,11 +81,20 @@ extension Binder {
     for index in parts.order.indices { parts.order[index].expression = rewrite(parts.order[index].expression) }
     for index in parts.distinctOn.indices { parts.distinctOn[index] = rewrite(parts.distinctOn[index]) }
     for index in parts.setCalls.indices { parts.setCalls[index].call.rewrite(rewrite) }
+    // Those that sort alike come together, at the place of the last of them.
+    var sorts: [[WindowNode]] = []
+    for (window, items) in zip(parts.windows, items) where !items.isEmpty {
+      try deepen()
+      try meter.spend(16 * sorts.count)
+      let node = WindowNode(
+        input: .oneRow, partition: window.partition, order: window.order, frame: window.frame, items: items)
+      let alike = sorts.firstIndex { $0[0].hasKeys(of: node) }.map { sorts.remove(at: $0) }
+      sorts.append((alike ?? []) + [node])
+    }
     var plan = input
-    for (index, window) in parts.windows.enumerated() where !items[index].isEmpty {
-      plan = .window(
-        WindowNode(
-          input: plan, partition: window.partition, order: window.order, frame: window.frame, items: items[index]))
+    for var node in sorts.joined() {
+      node.input = plan
+      plan = .window(node)
     }
     return plan
   }
@@ -125,6 +135,22 @@ private final class GroupingRewriter {
     self.keys = keys
     aggregates = firsts
     keySlots = SlotSet(keys.map(\.slot) + firsts.map(\.slot))
+  }
+
+  /// A direct argument is computed from a group's first row, which has to stand for all of them.
+  func check(direct: TypedExpression, _ sets: [[Int]]) throws(SQLError) {
+    var used: SlotSet = []
+    do throws(SQLError) { binder.collectSlots(try rewrite(direct), &used) } catch var error {
+      if error.state == .groupingError {
+        error.detail = "Direct arguments of an ordered-set aggregate must use only grouped columns."
+      }
+      throw error
+    }
+    for key in keys.indices where used.contains(keys[key].slot) && !sets.allSatisfy({ $0.contains(key) }) {
+      throw SQLError(
+        .featureNotSupported, "a direct argument of an ordered-set aggregate must be grouped by in every grouping set",
+        position: direct.position)
+    }
   }
 
   func addGrouping(_ arguments: [TypedExpression], _ slot: FrameSlot) throws(SQLError) {

@@ -20,11 +20,6 @@ extension Binder {
       return made(.mode(key.expression.type.id, order), [key.expression])
     }
     guard direct.count == 1 else { throw undefined() }
-    if direct[0].contains({ if case .column = $0.node { true } else { false } }) {
-      throw SQLError(
-        .groupingError, "direct arguments of an ordered-set aggregate must use only grouped columns",
-        detail: "Columns are not supported there: only constants and parameters are.", position: direct[0].position)
-    }
     let isArray = direct[0].type.isArray || direct[0].type.id == TypeID(1022)
     let fraction = try resolver.coerce(direct[0], to: isArray ? SQLType(TypeID(1022)) : .float8, .implicit)
     if name == "percentile_disc" {

@@ -139,7 +139,9 @@ extension Binder {
         } else {
           let (firstQuery, firstTable) = (subqueries.count, commonTables.count)
           id = try add(table, query, scope)
-          if table.materialized == false, canRepeat(id, subqueries[firstQuery...], commonTables[firstTable...]) {
+          if table.materialized == false, mayRepeatTables,
+            canRepeat(id, subqueries[firstQuery...], commonTables[firstTable...])
+          {
             // The scope gets more names.
             let seen = Scope(parent: scope.parent)
             seen.commonTables = scope.commonTables
@@ -162,6 +164,8 @@ extension Binder {
         )
       }
       scope.commonTables[table.name.text] = id
+      // Both are known of those that it reads. Asked first at the end of a long chain, they would recurse through all of it.
+      _ = (freeSlots(ofCommonTable: id), recursions(around: id))
     }
   }
 
@@ -186,10 +190,12 @@ extension Binder {
     return isSteady && freeSlots(ofCommonTable: id).isEmpty && recursions(around: id).isEmpty
   }
 
+  /// Tables of which each reads the one before twice double every time.
+  private var mayRepeatTables: Bool { commonTables.count < 256 }
+
   /// The common table for one more reader: a new one where it is NOT MATERIALIZED, so that each is planned for its reader.
   func unshared(_ id: Int) throws(SQLError) -> Int {
-    // Tables of which each reads the one before twice double every time.
-    guard commonTables[id].references > 0, commonTables.count < 256, let (table, query, scope) = repeatedTables[id]
+    guard commonTables[id].references > 0, mayRepeatTables, let (table, query, scope) = repeatedTables[id]
     else { return id }
     return try add(table, query, scope)
   }

@@ -5,6 +5,8 @@ extension Binder {
   /// SELECT with the ORDER BY, LIMIT and locking of the query around it.
   func select(_ select: Syntax.Select, _ query: Syntax.Query, _ scope: Scope) throws(SQLError) -> BoundQuery {
     var parts = SelectParts(firstSlot: slotCount)
+    let levelsBeside = exchange(&listLevels, with: 0)
+    defer { listLevels = max(listLevels, levelsBeside) }
     var plan = try from(select.from, scope)
     if let condition = select.condition {
       plan = .filter(plan, try self.condition(condition, scope, .whereClause, "WHERE"))

@@ -17,6 +17,8 @@ package final class Binder {
   private(set) var slotTypes: [SQLType] = []
   /// Counts the expressions that are bound: there may be millions.
   var meter = StopMeter()
+  /// See `deepen`.
+  var listLevels = 0
   var subqueries: [BoundSubquery] = []
   var commonTables: [BoundCommonTable] = []
   /// Common tables that are NOT MATERIALIZED, with the names that they see: each reader gets one of its own.

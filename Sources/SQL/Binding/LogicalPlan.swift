@@ -387,7 +387,30 @@ extension FunctionScanNode {
   package var slots: [FrameSlot] { items.flatMap(\.slots) + (ordinality.map { [$0] } ?? []) }
 }
 
+extension WindowNode {
+  /// Whether both have the same partitions in the same order.
+  func hasKeys(of other: WindowNode) -> Bool {
+    partition.elementsEqual(other.partition) { $0.isSame(as: $1) }
+      && order.elementsEqual(other.order) {
+        $0.descending == $1.descending && $0.nullsFirst == $1.nullsFirst && $0.expression.isSame(as: $1.expression)
+      }
+  }
+}
+
 extension WindowNode.Frame {
+  func isSame(as other: Self) -> Bool {
+    mode == other.mode && exclusion == other.exclusion
+      && [start, end].elementsEqual([other.start, other.end]) {
+        switch ($0, $1) {
+        case (.unboundedPreceding, .unboundedPreceding), (.currentRow, .currentRow),
+          (.unboundedFollowing, .unboundedFollowing):
+          true
+        case (.preceding(let a), .preceding(let b)), (.following(let a), .following(let b)): a.isSame(as: b)
+        default: false
+        }
+      }
+  }
+
   package var expressions: [TypedExpression] {
     [start, end].compactMap {
       switch $0 {

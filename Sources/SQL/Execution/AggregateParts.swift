@@ -66,6 +66,16 @@ extension AggregateCall {
       && arguments.count == 1 && other.arguments.count == 1 && arguments[0].isSame(as: other.arguments[0])
       && !arguments[0].callsVolatile
   }
+
+  /// Whether both are ordered-set aggregates of the same values in the same order.
+  func sharesValues(with other: AggregateCall) -> Bool {
+    guard function.kind == .orderedSet, other.function.kind == .orderedSet else { return false }
+    let (mine, theirs) = (
+      [arguments[0], filter].compactMap { $0 }, [other.arguments[0], other.filter].compactMap { $0 }
+    )
+    return orderBy[0].descending == other.orderBy[0].descending
+      && mine.elementsEqual(theirs) { $0.isSame(as: $1) && !$0.callsVolatile }
+  }
 }
 
 /// One aggregate of the node, compiled.
@@ -78,19 +88,22 @@ final class AggregateRunner {
   let values: ValueBuffer
   /// With DISTINCT or ORDER BY.
   let buffered: BufferedRows?
-  let orderKeys: [CompiledExpression]
+  let directArgument: CompiledExpression?
+  /// Of an ordered-set aggregate that is given no rows: the state of an earlier one, which has its values.
+  let valuesOffset: Int?
 
-  init(_ item: AggregateItem, stateOffset: Int) throws(SQLError) {
+  init(_ item: AggregateItem, stateOffset: Int, valuesOffset: Int? = nil) throws(SQLError) {
     let call = item.call
     function = call.function
-    arguments = try compile(call.arguments)
+    arguments = try compile(call.aggregatedArguments)
     filter = try call.filter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
     slot = item.slot
     self.stateOffset = stateOffset
     // Order and duplicates mean nothing to min and max.
-    let matters = function.kind != .minimum && function.kind != .maximum
+    let matters = function.kind != .minimum && function.kind != .maximum && valuesOffset == nil
     buffered = matters && (call.isDistinct || !call.orderBy.isEmpty) ? try BufferedRows(call) : nil
     values = buffered?.row ?? ValueBuffer(max(arguments.count, 1))
-    orderKeys = try compile(call.orderBy.map(\.expression))
+    directArgument = try compile(call.directArgument.map { [$0] } ?? []).first
+    self.valuesOffset = valuesOffset
   }
 }

@@ -75,8 +75,10 @@ final class AggregateSource: EvaluatingSource {
         runners.append(try AggregateRunner(item, stateOffset: runners[same].stateOffset))
         continue
       }
-      runners.append(try AggregateRunner(item, stateOffset: offset))
-      adding.append(runners[index])
+      let sorter = node.aggregates[..<index].firstIndex { $0.call.sharesValues(with: item.call) }
+      runners.append(
+        try AggregateRunner(item, stateOffset: offset, valuesOffset: sorter.map { runners[$0].stateOffset }))
+      if sorter == nil { adding.append(runners[index]) }
       offset += (max(item.call.function.stateSize, 1) + 15) & ~15
     }
     self.runners = runners
@@ -121,7 +123,8 @@ final class AggregateSource: EvaluatingSource {
 
   // MARK: Groups
 
-  private func addGroup(_ set: Int) -> Int {
+  /// The group's first row is in the frame, if it has keys.
+  private func addGroup(_ set: Int) throws(SQLError) -> Int {
     let row = keyStore.addRow()
     if hasSets {
       for index in keyOrders.indices { keyStore.set(row, index, .null) }
@@ -133,8 +136,15 @@ final class AggregateSource: EvaluatingSource {
     let group = states.add()
     for runner in runners {
       unsafe runner.function.initialize(states[group] + runner.stateOffset)
+      guard let direct = runner.directArgument else { continue }
+      unsafe orderedSet(group, runner.stateOffset).pointee.direct = try direct.value(frame, &context).copied(
+        into: stateArena)
     }
     return group
+  }
+
+  private func orderedSet(_ group: Int, _ offset: Int) -> UnsafeMutablePointer<OrderedSetState> {
+    unsafe (states[group] + offset).assumingMemoryBound(to: OrderedSetState.self)
   }
 
   func keys(of set: Int) -> ArraySlice<Int> { setKeys[setStarts[set]..<setStarts[set + 1]] }
@@ -180,7 +190,7 @@ final class AggregateSource: EvaluatingSource {
       place = Int(short) & mask
       while unsafe table[place] != 0 { place = (place + 1) & mask }
     }
-    let group = addGroup(set)
+    let group = try addGroup(set)
     unsafe hashes.append(short)
     unsafe table[place] = Int32(group + 1)
     if keyStore.isCheckDue { try checkMemory() }
@@ -359,8 +369,8 @@ final class AggregateSource: EvaluatingSource {
   }
 
   private func buffer(_ runner: AggregateRunner, _ rows: BufferedRows, _ group: Int) throws(SQLError) {
-    for index in runner.orderKeys.indices {
-      rows.row[runner.arguments.count + index] = unsafe try runner.orderKeys[index].value(frame, &context)
+    for index in rows.otherKeys.indices {
+      rows.row[runner.arguments.count + index] = unsafe try rows.otherKeys[index].value(frame, &context)
     }
     if rows.add(to: group), rows.store.count & 0xfff == 0 || rows.store.hasGrown {
       try state.services.checkInterrupt()
@@ -401,7 +411,7 @@ final class AggregateSource: EvaluatingSource {
   private func fill() throws(SQLError) {
     isFilled = true
     if strategy == .plain {
-      let group = addGroup(0)
+      let group = try addGroup(0)
       if !(try countScan(group)) {
         while try input.next() {
           try take()
@@ -480,7 +490,7 @@ final class AggregateSource: EvaluatingSource {
     arena.reset()
     try evaluateKeys()
     reset()
-    let group = addGroup(0)
+    let group = try addGroup(0)
     try accumulate(group)
     hasPending = false
     while try input.next() {
@@ -512,6 +522,9 @@ final class AggregateSource: EvaluatingSource {
     let start = unsafe states[group]
     for runner in runners {
       if runner.buffered != nil { try drain(runner, group) }
+      if let offset = runner.valuesOffset {
+        unsafe orderedSet(group, runner.stateOffset).pointee.takeValues(of: orderedSet(group, offset).pointee)
+      }
       frame[runner.slot] = try unsafe runner.function.finish(start + runner.stateOffset, &context)
     }
     keyStore.load(group, frame, keySlots)

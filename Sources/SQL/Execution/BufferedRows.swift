@@ -4,7 +4,7 @@ internal import Values
 
 // The rows of an aggregate with DISTINCT or ORDER BY, which wait for the end of their groups.
 //
-//   a row:  the arguments · the keys of ORDER BY · the number of its group
+//   a row:  the arguments · the other keys of ORDER BY · the number of its group
 //
 // Those of all groups lie together and are sorted once, by group first: most groups have few. When they need too much memory
 // they go to disk, in sorted runs; duplicates of rows that went are left out at the end.
@@ -12,6 +12,8 @@ internal import Values
 final class BufferedRows {
   /// Where the caller puts the arguments and keys of the next row.
   let row: ValueBuffer
+  /// The keys of ORDER BY that are no arguments.
+  let otherKeys: [CompiledExpression]
   private let argumentCount: Int
   private let groupColumn: Int
   private let isDistinct: Bool
@@ -24,9 +26,7 @@ final class BufferedRows {
 
   private(set) var store: RowStore
   private var hasGroups = false
-  /// Open addressing: row + 1.
-  private var table: [Int32] = []
-  private var hashes: [UInt32] = []
+  private var distinct = HashedNumbers()
   private var runs: SpilledRuns?
 
   private var nextGroup = 0
@@ -37,8 +37,16 @@ final class BufferedRows {
   private lazy var allColumns = Array(0...groupColumn)
 
   init(_ call: AggregateCall) throws(SQLError) {
-    argumentCount = call.arguments.count
-    groupColumn = argumentCount + call.orderBy.count
+    var kept = call.aggregatedArguments
+    argumentCount = kept.count
+    let orderColumns = call.orderBy.map { key in
+      if call.function.kind == .orderedSet { return 0 }
+      if let column = kept.firstIndex(where: { $0.isSame(as: key.expression) }) { return column }
+      kept.append(key.expression)
+      return kept.count - 1
+    }
+    otherKeys = try compile(Array(kept[argumentCount...]))
+    groupColumn = kept.count
     isDistinct = call.isDistinct
     refusesDuplicates = call.isDistinct && call.orderBy.isEmpty
     isOnlyCounted = if case .count = call.function.shape { refusesDuplicates } else { false }
@@ -47,12 +55,12 @@ final class BufferedRows {
     }
     let keys = refusesDuplicates ? call.arguments.map { SortKey($0) } : call.orderBy
     orders = ([SortKey(.column(0, .int8))] + keys).map { KeyOrder($0) }
-    columns = [groupColumn] + Array(groupColumn - keys.count..<groupColumn)
+    columns = [groupColumn] + (refusesDuplicates ? Array(kept.indices) : orderColumns)
     row = ValueBuffer(groupColumn + 1)
     store = RowStore(width: groupColumn + 1, limitBytes: .max)
   }
 
-  var usedBytes: Int { store.usedBytes + (table.count + hashes.count) * 4 }
+  var usedBytes: Int { store.usedBytes + distinct.usedBytes }
 
   func removeAll() {
     emptyMemory()
@@ -63,8 +71,7 @@ final class BufferedRows {
   private func emptyMemory() {
     let isLittle = store.count <= 256
     if isLittle { store.removeAll() } else { store = RowStore(width: store.width, limitBytes: .max) }
-    table.removeAll(keepingCapacity: isLittle)
-    hashes.removeAll(keepingCapacity: isLittle)
+    distinct.removeAll()
     sorted.removeAll(keepingCapacity: isLittle)
     hasGroups = false
   }
@@ -86,35 +93,16 @@ final class BufferedRows {
   }
 
   private func enter(_ group: Int) -> Bool {
-    if (hashes.count + 1) * 2 > table.count { grow() }
     var hash = UInt64(group)
     for index in 0..<argumentCount { hash = ValueOrder.mix(hash ^ orders[index + 1].order.hashWithNull(row[index])) }
     let short = UInt32(truncatingIfNeeded: hash)
-    let mask = table.count - 1
-    var place = Int(short) & mask
-    while table[place] != 0 {
-      let other = Int(table[place]) - 1
-      if hashes[other] == short, isEqualToRow(other) { return false }
-      place = (place + 1) & mask
-    }
-    hashes.append(short)
-    table[place] = Int32(hashes.count)
+    guard distinct.first(short, where: isEqualToRow) == nil else { return false }
+    distinct.append(short)
     return true
   }
 
   private func isEqualToRow(_ other: Int) -> Bool {
     orders.indices.allSatisfy { orders[$0].compare(store.value(other, columns[$0]), row[columns[$0]]) == 0 }
-  }
-
-  private func grow() {
-    let count = max(16, table.count * 2)
-    table.removeAll(keepingCapacity: true)
-    table.append(contentsOf: repeatElement(0, count: count))
-    for number in hashes.indices {
-      var place = Int(hashes[number]) & (count - 1)
-      while table[place] != 0 { place = (place + 1) & (count - 1) }
-      table[place] = Int32(number + 1)
-    }
   }
 
   // MARK: Sorting

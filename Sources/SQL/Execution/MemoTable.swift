@@ -15,8 +15,7 @@ final class MemoTable {
   private let keys: RowStore
   private let rows: RowStore
   private var entries: [Entry] = []
-  /// Open addressing: the number of an entry, plus one.
-  private var places = [Int32](repeating: 0, count: 64)
+  private var numbers = HashedNumbers()
   /// One whose rows are not read to their end is never found.
   private var begun = Entry(hash: 0, key: 0, rows: 0..<0)
 
@@ -29,7 +28,7 @@ final class MemoTable {
   var count: Int { entries.count }
 
   var isFull: Bool {
-    let own = entries.count * MemoryLayout<Entry>.stride + places.count * MemoryLayout<Int32>.stride
+    let own = entries.count * MemoryLayout<Entry>.stride + numbers.usedBytes
     return RowStore.isTooMuch(keys.usedBytes + rows.usedBytes + own, rows.limitBytes)
   }
 
@@ -44,13 +43,7 @@ final class MemoTable {
   }
 
   func find(_ frame: Frame, _ hash: UInt32) -> Range<Int>? {
-    var place = Int(hash) & (places.count - 1)
-    while places[place] != 0 {
-      let entry = entries[Int(places[place]) - 1]
-      if entry.hash == hash, isKey(entry.key, of: frame) { return entry.rows }
-      place = (place + 1) & (places.count - 1)
-    }
-    return nil
+    numbers.first(hash) { isKey(entries[$0].key, of: frame) }.map { entries[$0].rows }
   }
 
   private func isKey(_ key: Int, of frame: Frame) -> Bool {
@@ -72,18 +65,7 @@ final class MemoTable {
   func finish() -> Int {
     begun.rows = begun.rows.lowerBound..<rows.count
     entries.append(begun)
-    if entries.count * 2 > places.count {
-      places = Array(repeating: 0, count: places.count * 4)
-      for number in entries.indices { enter(number) }
-    } else {
-      enter(entries.count - 1)
-    }
+    numbers.append(begun.hash)
     return begun.rows.count
-  }
-
-  private func enter(_ number: Int) {
-    var place = Int(entries[number].hash) & (places.count - 1)
-    while places[place] != 0 { place = (place + 1) & (places.count - 1) }
-    places[place] = Int32(number + 1)
   }
 }

@@ -1,87 +1,6 @@
+internal import Platform
 internal import Syntax
 internal import Values
-
-/// A set of rows: which were seen, and how often.
-final class RowSet {
-  private let orders: [ValueOrder]
-  let store: RowStore
-  private var table: [Int32] = Array(repeating: 0, count: 64)
-  private var hashes: [UInt32] = []
-  var counts: [Int] = []
-
-  init(_ types: [SQLType], limitBytes: Int) {
-    orders = types.map { ValueOrder($0.id)! }
-    store = RowStore(width: types.count, limitBytes: limitBytes)
-  }
-  func removeAll() {
-    store.removeAll()
-    hashes.removeAll()
-    counts.removeAll()
-    table = Array(repeating: 0, count: 64)
-  }
-
-  func hash(_ values: ValueBuffer) -> UInt32 {
-    var hash: UInt64 = 0
-    for index in orders.indices { hash = ValueOrder.mix(hash ^ orders[index].hashWithNull(values[index])) }
-    return UInt32(truncatingIfNeeded: hash)
-  }
-
-  private func isEqual(_ row: Int, _ values: ValueBuffer) -> Bool {
-    for index in orders.indices {
-      let kept = store.value(row, index)
-      let given = values[index]
-      if kept.isNull || given.isNull {
-        if kept.isNull != given.isNull { return false }
-      } else if !orders[index].equal(kept, given) {
-        return false
-      }
-    }
-    return true
-  }
-
-  func find(_ values: ValueBuffer) -> Int? {
-    let hash = hash(values)
-    let mask = table.count - 1
-    var place = Int(hash) & mask
-    while table[place] != 0 {
-      let row = Int(table[place]) - 1
-      if hashes[row] == hash, isEqual(row, values) { return row }
-      place = (place + 1) & mask
-    }
-    return nil
-  }
-
-  /// Whether rows, hashes and the table need more than the limit.
-  var isOverLimit: Bool { RowStore.isTooMuch(store.usedBytes + store.count * 24, store.limitBytes) }
-
-  /// The row's index, and whether it is new; an error beyond the limit.
-  func insertWithin(_ values: ValueBuffer) throws(SQLError) -> (row: Int, isNew: Bool) {
-    let result = insert(values)
-    if result.isNew, store.isCheckDue { try store.checkLimit("removing duplicates") }
-    return result
-  }
-
-  /// The row's index, and whether it is new.
-  func insert(_ values: ValueBuffer) -> (row: Int, isNew: Bool) {
-    if let row = find(values) { return (row, false) }
-    if (store.count + 1) * 2 > table.count {
-      table = Array(repeating: 0, count: table.count * 2)
-      for row in hashes.indices { place(row) }
-    }
-    let row = store.addRow()
-    for index in orders.indices { store.set(row, index, values[index]) }
-    hashes.append(hash(values))
-    counts.append(0)
-    place(row)
-    return (row, true)
-  }
-  private func place(_ row: Int) {
-    let mask = table.count - 1
-    var place = Int(hashes[row]) & mask
-    while table[place] != 0 { place = (place + 1) & mask }
-    table[place] = Int32(row + 1)
-  }
-}
 
 /// A common table's rows, computed as its readers ask for them.
 final class CommonTable {
@@ -143,6 +62,7 @@ final class CommonTable {
       seen = around
     }
     if let rows { return rows }
+    try StackGuard.check()
     let rows = KeptRows(width: width, limitBytes: state.services.workMemoryBytes) {
       [unowned state] () throws(SQLError) in try state.services.temporaryFile()
     }
@@ -158,6 +78,8 @@ final class CommonTable {
     if let known = self.rows { rows = known } else { rows = try begin() }
     while rows.count <= row {
       if isComplete { return false }
+      // It may read another, and so on.
+      try StackGuard.check()
       switch body {
       case .query(let source, let columns):
         guard try source.next() else {

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -46,7 +47,8 @@ struct PlanPrinter {
     case .query(let node): emit(node, 0, "")
     case .modification(let modification): emit(modification, 0)
     }
-    for (index, common) in plan.commonTables.enumerated() where common.references != 1 || isKept(index) {
+    let kept = keptCommonTables
+    for (index, common) in plan.commonTables.enumerated() where common.references != 1 || kept.contains(index) {
       output.append("  CTE \(common.name)")
       heading = "CTE \(common.name)"
       switch common.body {
@@ -87,21 +89,18 @@ struct PlanPrinter {
     }
   }
 
-  /// Whether a common table is computed apart: someone reads it as one.
-  private func isKept(_ index: Int) -> Bool {
-    var found = false
-    func visit(_ node: PlanNode) {
-      if case .common(let id, _, _) = node.kind, id == index { found = true }
-      for input in node.kind.inputs { visit(input) }
-    }
+  /// Those that are computed apart: they write, or someone reads them as common tables.
+  private var keptCommonTables: Set<Int> {
+    var found: Set<Int> = []
+    func visit(_ node: PlanNode) { node.visit { if case .common(let id, _, _) = $0.kind { found.insert(id) } } }
     switch plan.body {
     case .query(let node): visit(node)
     case .modification(let modification): visit(modification.source)
     }
     for subquery in plan.subqueries { visit(subquery.plan) }
-    for common in plan.commonTables {
+    for (id, common) in plan.commonTables.enumerated() {
       if case .query(let node, _) = common.body { visit(node) }
-      if case .modification = common.body { found = found || common.name == plan.commonTables[index].name }
+      if case .modification = common.body { found.insert(id) }
     }
     return found
   }
@@ -389,6 +388,8 @@ extension String {
 struct ExpressionPrinter {
   private let binder: Binder
   private let computed: [FrameSlot: TypedExpression]
+  /// Values that are computed of each other, each of the last one twice, would have a text without end.
+  private var expansionsLeft = 2000
   private(set) var subqueries: Set<Int> = []
   init(_ binder: Binder, _ computed: [FrameSlot: TypedExpression]) {
     self.binder = binder
@@ -419,7 +420,8 @@ struct ExpressionPrinter {
     case .parameter(let n): return "$\(n)"
     case .column(let slot):
       if let name = binder.slotNames[slot] { return name.column }
-      guard let value = computed[slot] else { return "#\(slot)" }
+      guard let value = computed[slot], expansionsLeft > 0, !StackGuard.isLow else { return "#\(slot)" }
+      expansionsLeft -= 1
       return value.columnSlot == nil ? "(\(text(value)))" : text(value)
     case .slot(let n): return "$slot\(n)"
     case .call where RowIdentity.isIdentity(expression): return "ctid"

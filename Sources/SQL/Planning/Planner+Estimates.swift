@@ -30,7 +30,8 @@ extension Planner {
     for condition in conditions {
       product *= selectivity(condition)
       guard let (subject, isLower) = end(condition) else { continue }
-      if let other = ends.firstIndex(where: { $0.isLower != isLower && $0.subject.isSame(as: subject) }) {
+      // Among thousands of conditions only those nearby are looked at.
+      if let other = ends.suffix(64).firstIndex(where: { $0.isLower != isLower && $0.subject.isSame(as: subject) }) {
         product *= 0.005 / (0.33 * 0.33)
         ends.remove(at: other)
       } else {

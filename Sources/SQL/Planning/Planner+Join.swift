@@ -14,6 +14,7 @@ extension Planner {
     var conditions: [TypedExpression] = []
     var leaves = relations(node, filters, &conditions, isDeep: true)
     if leaves.count > JoinOrder.mostRelations { leaves = relations(node, filters, &conditions, isDeep: false) }
+    if mustStop(after: 64 * leaves[0].slots.count) { return PlanNode(.empty, rows: 0, cost: 0) }
     dropUnread(&leaves, needed.union(slots(conditions)))
     guard leaves.count > 1 else {
       return plan(leaves[0].plan, needed: needed, filters: conditions, wanted: wanted, limit: limit)
@@ -86,8 +87,9 @@ extension Planner {
     switch node {
     case .join(.full, _, _, _): return 1
     case .join(_, let left, let right, _):
-      let first = width(left, most)
-      return first >= most ? first : first + width(right, most - first)
+      guard most > 1 else { return 1 }
+      let first = width(left, most - 1)
+      return first + width(right, most - first)
     case .filter(let input, let condition) where !condition.callsVolatile: return width(input, most)
     default: return 1
     }

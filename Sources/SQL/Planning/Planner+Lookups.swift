@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -26,7 +27,7 @@ extension Planner {
       return lookup(input, needed: needed, filters: filters + parts(of: condition))
     case .project(let input, let items):
       let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
-      guard filters.allSatisfy({ canReplace(own.keys, in: $0) }) else { return nil }
+      guard filters.allSatisfy({ canReplace(own, in: $0) }) else { return nil }
       let substituted = filters.map { substitute($0, own) }
       guard !items.contains(where: { $0.expression.callsVolatile }),
         let inner = lookup(
@@ -35,6 +36,7 @@ extension Planner {
       return PlanNode(
         .project(inner, items), rows: inner.rows, startup: inner.startup, cost: inner.cost + inner.rows * Cost.test)
     case .common(let id, let slots, _):
+      guard !StackGuard.isLow else { return nil }
       return inlined(id, slots).flatMap { lookup($0, needed: needed, filters: filters) }
     case .setOperation(let operation) where operation.kind == .union && operation.all:
       return lookup(operation, filters: filters)
@@ -44,10 +46,10 @@ extension Planner {
 
   /// In each part of a UNION ALL.
   private func lookup(_ operation: SetOperationNode, filters: [TypedExpression]) -> PlanNode? {
-    guard filters.allSatisfy({ canReplace(operation.slots, in: $0) }) else { return nil }
     var found: [(plan: PlanNode, columns: [TypedExpression])] = []
     for part in parts(of: operation) {
       let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
+      guard filters.allSatisfy({ canReplace(map, in: $0) }) else { return nil }
       let own = filters.map { substitute($0, map) }
       guard !part.columns.contains(where: \.callsVolatile),
         let node = lookup(part.plan, needed: slots(part.columns), filters: own)

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Values
 
 // Where rows that are read for each row around them may be kept: by the values that they read (MemoizeSource), or
@@ -81,6 +82,7 @@ extension Planner {
   /// Whether, within a statement, rows and values depend on slots and the rounds of recursions alone, and computing them does
   /// nothing else. Functions of users run as often as they are called.
   private func isPure(_ plan: LogicalPlan, _ expressions: [TypedExpression]) -> Bool {
+    guard !StackGuard.isLow else { return false }
     var isPure = !binder.callsVolatileRoutines && plan.isRepeatable && expressions.allSatisfy(self.isPure)
     plan.forEachNode { node in
       isPure = isPure && !mustStop() && readsSameRows(node) && node.expressions.allSatisfy(self.isPure)

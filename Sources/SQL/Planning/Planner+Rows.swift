@@ -264,11 +264,24 @@ extension Planner {
     let saved = window.input.slots.intersection(inner)
     if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
     node.input = .oneRow
+    if let both = joined(node, with: child) { return filtered(both, above) }
     let cost = child.cost + child.rows * (1 + Double(window.items.count))
     return filtered(
       PlanNode(
         .window(node, child, saved: saved.sorted()), rows: child.rows, startup: child.startup, cost: cost,
         order: child.order), above)
+  }
+
+  /// One node for a window that is written twice, so that its rows are kept once.
+  private func joined(_ window: WindowNode, with child: PlanNode) -> PlanNode? {
+    guard case .window(var first, let input, let saved) = child.kind, first.lookahead == nil, window.lookahead == nil,
+      first.hasKeys(of: window), first.frame.isSame(as: window.frame),
+      slots(LogicalPlan.window(window).expressions).isDisjoint(with: SlotSet(first.items.map(\.slot)))
+    else { return nil }
+    first.items += window.items
+    return PlanNode(
+      .window(first, input, saved: saved), rows: child.rows, startup: child.startup,
+      cost: child.cost + child.rows * Double(window.items.count), order: child.order)
   }
 
   /// `row_number() OVER (ORDER BY …) <= 10` is a limit: the number of the last row that the filters may let through.
@@ -309,11 +322,17 @@ extension Planner {
     if operation.kind == .union {
       let parts = parts(of: operation)
       let isMovable = !parts.contains { $0.columns.contains(where: \.callsVolatile) }
-      let below = filters.filter { isMovable && canReplace(operation.slots, in: $0) }
-      let above = filters.filter { !isMovable || !canReplace(operation.slots, in: $0) }
+      let maps = parts.map { Dictionary(zip(operation.slots, $0.columns), uniquingKeysWith: { a, _ in a }) }
+      var (below, above) = ([TypedExpression](), [TypedExpression]())
+      for filter in filters {
+        if isMovable, maps.allSatisfy({ canReplace($0, in: filter) }) {
+          below.append(filter)
+        } else {
+          above.append(filter)
+        }
+      }
       let read = needed.union(slots(above))
-      let planned = parts.map { part -> (plan: PlanNode, columns: [TypedExpression]) in
-        let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
+      let planned = zip(parts, maps).map { part, map -> (plan: PlanNode, columns: [TypedExpression]) in
         let (rows, pushed) = settled(part.plan, below.map { substitute($0, map) }, after: part.columns)
         let columns = zip(operation.slots, part.columns).map { slot, column in
           read.contains(slot) || !operation.all || !isMovable || column.hasSubplan

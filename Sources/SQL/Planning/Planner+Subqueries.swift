@@ -43,8 +43,13 @@ extension Planner {
   ) -> (tree: LogicalPlan, plain: [TypedExpression]) {
     var plain: [TypedExpression] = []
     var tree = input
-    for part in parts(of: condition) {
-      if let joined = existenceJoin(part, tree) { tree = joined } else { plain.append(part) }
+    for (count, part) in parts(of: condition).enumerated() {
+      // More joins than can be put in an order gain nothing, and each makes the plan deeper.
+      if count - plain.count < JoinOrder.mostRelations, let joined = existenceJoin(part, tree) {
+        tree = joined
+      } else {
+        plain.append(part)
+      }
     }
     return (tree, plain)
   }

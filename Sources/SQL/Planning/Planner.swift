@@ -413,7 +413,7 @@ final class Planner {
       let used = slots(filter).intersection(computed)
       if used.isEmpty {
         below.append(filter)
-      } else if canReplace(own.keys, in: filter), used.allSatisfy({ isMovable(own[$0]!) }) {
+      } else if canReplace(own, in: filter), used.allSatisfy({ isMovable(own[$0]!) }) {
         below.append(substitute(filter, own))
       } else {
         above.append(filter)
@@ -442,7 +442,7 @@ final class Planner {
     var order: [SortKey] = []
     for var key in wanted {
       let used = slots(key.expression).intersection(SlotSet(own.keys))
-      guard canReplace(own.keys, in: key.expression), used.allSatisfy({ isMovable(own[$0]!) }) else { return [] }
+      guard canReplace(own, in: key.expression), used.allSatisfy({ isMovable(own[$0]!) }) else { return [] }
       key.expression = substitute(key.expression, own)
       order.append(key)
     }
@@ -454,20 +454,6 @@ final class Planner {
     !expression.callsVolatile && !expression.hasSubplan
   }
 
-  /// Whether something else can stand in the place of `slots`: not where a subquery reads them, which finds them in the row.
-  func canReplace(_ slots: some Sequence<FrameSlot>, in expression: TypedExpression) -> Bool {
-    !expression.contains { part in
-      guard case .subplan(let id, _) = part.node else { return false }
-      return binder.subqueries[id].outer.contains { slots.contains($0) }
-    }
-  }
-
-  func substitute(_ expression: TypedExpression, _ map: [FrameSlot: TypedExpression]) -> TypedExpression {
-    expression.rewritten { node in
-      if case .column(let slot) = node.node, let replacement = map[slot] { return replacement }
-      return node
-    }
-  }
 }
 
 extension TypedExpression {

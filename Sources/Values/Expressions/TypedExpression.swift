@@ -134,6 +134,11 @@ package struct AggregateCall: Sendable {
     self.orderBy = orderBy
     self.filter = filter
   }
+
+  /// The fraction of a percentile, which is computed once for a group.
+  package var directArgument: TypedExpression? { function.kind == .orderedSet ? arguments.dropFirst().first : nil }
+  /// Those that are computed for each row.
+  package var aggregatedArguments: [TypedExpression] { function.kind == .orderedSet ? [arguments[0]] : arguments }
 }
 
 /// A window call: the function (an aggregate or one of the ranking functions by name), and its window.

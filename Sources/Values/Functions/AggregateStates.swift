@@ -196,11 +196,10 @@ struct GrowingValues: BitwiseCopyable {
     unsafe try withUnsafeBytes(of: value) { (bytes) throws(SQLError) in try storage.append(unsafe Bytes(bytes), arena) }
   }
 
-  var values: [Value] {
-    let bytes = storage.bytes
-    var list: [Value] = []
-    list.reserveCapacity(count)
-    for index in 0..<count { list.append(unsafe bytes.start.loadUnaligned(fromByteOffset: index * 16, as: Value.self)) }
-    return list
+  subscript(_ index: Int) -> Value {
+    precondition(index >= 0 && index < count, "no such value")
+    return unsafe storage.bytes.start.loadUnaligned(fromByteOffset: index * 16, as: Value.self)
   }
+
+  var values: [Value] { (0..<count).map { self[$0] } }
 }

@@ -10,6 +10,7 @@ package enum JSONSubscripts {
   package static func assignment(_ areNumbers: [Bool]) -> ScalarFunction {
     let types = [TypeID.jsonb] + areNumbers.map { $0 ? TypeID.int4 : .text } + [.jsonb]
     return ScalarFunction("jsonb_set_element", types, returns: .jsonb, strict: false) { (a, c) throws(SQLError) in
+      guard areNumbers.count <= JSONText.depthLimit else { throw JSONText.tooDeep() }
       var path: [String] = []
       for (index, isNumber) in areNumbers.enumerated() {
         guard !a[index + 1].isNull else {

@@ -2,29 +2,30 @@ internal import Syntax
 
 // percentile_cont, percentile_disc and mode: aggregates over a sorted list (WITHIN GROUP).
 //
-// The executor sorts the rows as for any aggregate with ORDER BY; what is kept are the values that are not null, and the
-// direct argument of the first row. With n values, numbered from 0:
+// The executor sorts the values that are not null as for any aggregate with ORDER BY, once for all aggregates of the same
+// values, and puts the direct argument into the state. With n values, numbered from 0:
 //
 //   percentile_disc(f)   the value number ⌈f · n⌉ - 1 (0 for f = 0)
 //   percentile_cont(f)   between the values around place f · (n - 1), linearly; of numbers and intervals only
 //   mode()               the most frequent value, of those the first
 
-struct OrderedSetState: BitwiseCopyable {
+package struct OrderedSetState: BitwiseCopyable, Sendable {
   var values = GrowingValues()
-  var direct = Value.null
+  package var direct = Value.null
+
+  package mutating func takeValues(of other: OrderedSetState) { values = other.values }
 }
 
 extension AggregateFunction {
   private static func collecting(
     _ name: String, _ arguments: [TypeID], _ result: TypeID,
-    finish: @escaping @Sendable ([Value], Value, inout EvaluationContext) throws(SQLError) -> Value
+    finish: @escaping @Sendable (GrowingValues, Value, inout EvaluationContext) throws(SQLError) -> Value
   ) -> AggregateFunction {
     typed(
-      name, arguments, result, strict: false, start: OrderedSetState(),
+      name, arguments, result, kind: .orderedSet, start: OrderedSetState(),
       { (s, a, c) throws(SQLError) in
-        if a.count > 1, s.values.count == 0 { s.direct = a[1].copied(into: c.stateArena) }
-        if !a[0].isNull { try s.values.append(a[0].copied(into: c.stateArena), c.stateArena) }
-      }, finish: { (s, c) throws(SQLError) in s.values.count == 0 ? .null : try finish(s.values.values, s.direct, &c) })
+        try s.values.append(a[0].copied(into: c.stateArena), c.stateArena)
+      }, finish: { (s, c) throws(SQLError) in s.values.count == 0 ? .null : try finish(s.values, s.direct, &c) })
   }
 
   private static func fraction(_ value: Value) throws(SQLError) -> Double {

@@ -6,8 +6,8 @@ internal import Syntax
 indirect enum LabelSearch {
   case word(LabelWord)
   case not(LabelSearch)
-  case and(LabelSearch, LabelSearch)
-  case or(LabelSearch, LabelSearch)
+  case and([LabelSearch])
+  case or([LabelSearch])
 
   /// - Throws: syntax_error (42601), name_too_long (42622), statement_too_complex (54001).
   init(_ text: Bytes) throws(SQLError) {
@@ -29,15 +29,15 @@ indirect enum LabelSearch {
 
   private static func either(_ reader: inout LabelReader) throws(SQLError) -> LabelSearch {
     guard !StackGuard.isLow else { throw SQLError(.tooComplex, "ltxtquery is nested too deeply") }
-    var found = try both(&reader)
-    while take("|", &reader) { found = .or(found, try both(&reader)) }
-    return found
+    var parts = [try both(&reader)]
+    while take("|", &reader) { parts.append(try both(&reader)) }
+    return parts.count == 1 ? parts[0] : .or(parts)
   }
 
   private static func both(_ reader: inout LabelReader) throws(SQLError) -> LabelSearch {
-    var found = try operand(&reader)
-    while take("&", &reader) { found = .and(found, try operand(&reader)) }
-    return found
+    var parts = [try operand(&reader)]
+    while take("&", &reader) { parts.append(try operand(&reader)) }
+    return parts.count == 1 ? parts[0] : .and(parts)
   }
 
   private static func operand(_ reader: inout LabelReader) throws(SQLError) -> LabelSearch {
@@ -70,16 +70,20 @@ indirect enum LabelSearch {
       buffer.append("( " as StaticString)
       try inner.write(into: &buffer, isOutermost: true)
       buffer.append(" )" as StaticString)
-    case .and(let left, let right):
-      try left.write(into: &buffer, isOutermost: false)
-      buffer.append(" & " as StaticString)
-      try right.write(into: &buffer, isOutermost: false)
-    case .or(let left, let right):
-      if !isOutermost { buffer.append("( " as StaticString) }
-      try left.write(into: &buffer, isOutermost: false)
-      buffer.append(" | " as StaticString)
-      try right.write(into: &buffer, isOutermost: false)
-      if !isOutermost { buffer.append(" )" as StaticString) }
+    case .and(let parts):
+      for (index, part) in parts.enumerated() {
+        if index > 0 { buffer.append(" & " as StaticString) }
+        try part.write(into: &buffer, isOutermost: false)
+      }
+    case .or(let parts):
+      // PostgreSQL prints them in pairs: ( a | b ) | c.
+      let enclosed = 1..<parts.count - (isOutermost ? 1 : 0)
+      for _ in enclosed { buffer.append("( " as StaticString) }
+      for (index, part) in parts.enumerated() {
+        if index > 0 { buffer.append(" | " as StaticString) }
+        try part.write(into: &buffer, isOutermost: false)
+        if enclosed.contains(index) { buffer.append(" )" as StaticString) }
+      }
     }
   }
 
@@ -88,8 +92,12 @@ indirect enum LabelSearch {
     switch self {
     case .word(let word): return path.places.indices.contains { word.matches(path[$0]) }
     case .not(let inner): return try !inner.matches(path)
-    case .and(let left, let right): return try left.matches(path) ? try right.matches(path) : false
-    case .or(let left, let right): return try left.matches(path) ? true : try right.matches(path)
+    case .and(let parts):
+      for part in parts where try !part.matches(path) { return false }
+      return true
+    case .or(let parts):
+      for part in parts where try part.matches(path) { return true }
+      return false
     }
   }
 }

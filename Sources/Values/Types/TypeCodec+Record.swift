@@ -200,6 +200,7 @@ extension TypeCodec {
         } else if storage == .numeric {
           NumericCodec.pack(value, into: &data)
         } else {
+          try checkNesting(value, type, levels: mostNestedRecords - 1)
           data.append(value.bytes)
         }
         guard data.count < 1 << 30 else {
@@ -213,6 +214,25 @@ extension TypeCodec {
     buffer.append(data.bytes)
     buffer.append(names)
     return Value(buffer.copied(into: arena))
+  }
+
+  /// Comparing and hashing recurse, and cannot fail. So a loop may not wrap a record in another without end.
+  private static let mostNestedRecords = 1000
+
+  private static func checkNesting(_ value: Value, _ type: TypeID, levels: Int) throws(SQLError) {
+    // A level takes twelve bytes or more: short values need no look.
+    guard !value.isNull, value.bytes.count > 12 * levels, type.storage == .variable else { return }
+    if type.isRecord {
+      guard levels > 0, !StackGuard.isLow else {
+        throw SQLError(.tooComplex, "rows are nested too deeply", hint: "The limit is \(mostNestedRecords) levels.")
+      }
+      let view = try RecordView(value.bytes)
+      defer { withExtendedLifetime(view) {} }
+      for index in 0..<view.count { try checkNesting(try view.value(index), view.type(index), levels: levels - 1) }
+    } else if type.info.category == .array, let element = type.info.element, element.isRecord {
+      let view = try ArrayView(value.bytes)
+      for index in 0..<view.count { try checkNesting(try view.value(index), element, levels: levels) }
+    }
   }
 
   package static func makeRecord(
