@@ -62,3 +62,58 @@ WITH RECURSIVE r (id) AS (SELECT 1 UNION ALL SELECT v.id FROM r JOIN visit v ON 
 SELECT sum(n) FROM tariff, LATERAL (
   SELECT count(x.code) n FROM generate_series(id, id + 300) s
   LEFT JOIN (SELECT code, guest FROM visit ORDER BY code LIMIT 100) x ON x.guest = s) y;
+
+-- 20 a column for each shop
+SELECT count(*) FILTER (WHERE shop = 1), count(*) FILTER (WHERE shop = 2), count(*) FILTER (WHERE shop = 3), count(*)
+  FILTER (WHERE shop = 4), count(*) FILTER (WHERE shop = 5), count(*) FILTER (WHERE shop = 6), count(*) FILTER (WHERE
+  shop = 7), count(*) FILTER (WHERE shop = 8), count(*) FILTER (WHERE shop = 9), count(*) FILTER (WHERE shop = 10),
+  count(*) FILTER (WHERE shop = 11), count(*) FILTER (WHERE shop = 12), count(*) FILTER (WHERE shop = 13), count(*)
+  FILTER (WHERE shop = 14), count(*) FILTER (WHERE shop = 15), count(*) FILTER (WHERE shop = 16), count(*) FILTER (WHERE
+  shop = 17), count(*) FILTER (WHERE shop = 18), count(*) FILTER (WHERE shop = 19) FROM visit;
+
+-- 21 a line through points
+SELECT round(corr(guest, id)::numeric, 6), round(regr_slope(guest, id)::numeric, 6), round(regr_intercept(guest,
+  id)::numeric), round(regr_r2(guest, id)::numeric, 6), stddev(guest), variance(guest) FROM visit;
+
+-- 22 two windows that take turns
+SELECT sum(a), sum(b), sum(c), sum(d) FROM (SELECT lag(guest) OVER (ORDER BY code) a, lag(shop) OVER (ORDER BY spent,
+  id) b, lead(guest) OVER (ORDER BY code) c, lead(shop) OVER (ORDER BY spent, id) d FROM visit) x;
+
+-- 23 a list of pairs whose columns have an index each
+SELECT count(*) FROM visit WHERE (shop, guest) IN ((1, 1), (2, 2), (3, 3), (4, 4), (5, 5), (6, 6), (7, 7), (8, 8), (9,
+  9), (10, 10), (11, 11), (12, 12), (13, 13), (14, 14), (15, 15), (16, 16), (17, 17), (18, 18), (19, 19), (0, 20), (1,
+  21), (2, 22), (3, 23), (4, 24), (5, 25), (6, 26), (7, 27), (8, 28), (9, 29), (10, 30), (11, 31), (12, 32), (13, 33),
+  (14, 34), (15, 35), (16, 36), (17, 37), (18, 38), (19, 39), (0, 40));
+
+-- 24 either of two lists from subqueries
+SELECT count(*) FROM visit WHERE guest = ANY (ARRAY(SELECT id FROM tariff)) OR id = ANY (ARRAY(SELECT id FROM tariff));
+
+-- 25 a chain of queries that add a column each
+WITH w0 AS (SELECT id, guest FROM visit), w1 AS (SELECT *, guest + 1 c1 FROM w0), w2 AS (SELECT *, guest + 2 c2 FROM
+  w1), w3 AS (SELECT *, guest + 3 c3 FROM w2), w4 AS (SELECT *, guest + 4 c4 FROM w3), w5 AS (SELECT *, guest + 5 c5
+  FROM w4), w6 AS (SELECT *, guest + 6 c6 FROM w5), w7 AS (SELECT *, guest + 7 c7 FROM w6), w8 AS (SELECT *, guest + 8
+  c8 FROM w7), w9 AS (SELECT *, guest + 9 c9 FROM w8), w10 AS (SELECT *, guest + 10 c10 FROM w9), w11 AS (SELECT *,
+  guest + 11 c11 FROM w10), w12 AS (SELECT *, guest + 12 c12 FROM w11) SELECT sum(id + c1 + c12) FROM w12;
+
+-- 26 containment in a jsonb object of 3,000 members
+SELECT count(*) FROM visit, (SELECT jsonb_object_agg(code, id) known FROM visit WHERE id <= 3000) x WHERE id <= 10000
+  AND known @> jsonb_build_object(code, id);
+
+-- 27 a path to an element of a long jsonb array
+SELECT sum(jsonb_path_query_first(list, '$[$i].count', jsonb_build_object('i', id))::int) FROM visit, (SELECT
+  jsonb_agg(detail ORDER BY id) list FROM visit WHERE id <= 2000) x WHERE id < 2000;
+
+-- 28 twenty ranges
+SELECT count(code) FROM visit WHERE guest BETWEEN 100 AND 130 OR guest BETWEEN 200 AND 230 OR guest BETWEEN 300 AND 330
+  OR guest BETWEEN 400 AND 430 OR guest BETWEEN 500 AND 530 OR guest BETWEEN 600 AND 630 OR guest BETWEEN 700 AND 730 OR
+  guest BETWEEN 800 AND 830 OR guest BETWEEN 900 AND 930 OR guest BETWEEN 1000 AND 1030 OR guest BETWEEN 1100 AND 1130
+  OR guest BETWEEN 1200 AND 1230 OR guest BETWEEN 1300 AND 1330 OR guest BETWEEN 1400 AND 1430 OR guest BETWEEN 1500 AND
+  1530 OR guest BETWEEN 1600 AND 1630 OR guest BETWEEN 1700 AND 1730 OR guest BETWEEN 1800 AND 1830 OR guest BETWEEN
+  1900 AND 1930 OR guest BETWEEN 2000 AND 2030;
+
+-- 29 a join by either of two columns
+SELECT count(*) FROM tariff JOIN visit v ON tariff.id IN (v.id, v.guest);
+
+-- 30 the newest rows by either of two columns
+SELECT sum(x.id) FROM tariff, LATERAL (SELECT id FROM visit WHERE guest = tariff.id OR id = tariff.id ORDER BY id DESC
+  LIMIT 2) x;

@@ -38,6 +38,7 @@ struct AggregateStep {
   let runner: Unmanaged<AggregateRunner>
   /// The first argument, if there is one.
   let argument: Unmanaged<CompiledExpression>?
+  let filter: Unmanaged<CompiledExpression>?
   let shape: AggregateFunction.Shape
   let stateOffset: Int
   /// Of a shape of its own: the argument's slot, -1 where it must be evaluated first, -2 where there is none.
@@ -46,9 +47,10 @@ struct AggregateStep {
   init(_ runner: AggregateRunner) {
     unsafe self.runner = .passUnretained(runner)
     unsafe argument = runner.arguments.first.map { unsafe Unmanaged.passUnretained($0) }
+    unsafe filter = runner.filter.map { unsafe Unmanaged.passUnretained($0) }
     unsafe stateOffset = runner.stateOffset
     let isSimple =
-      runner.filter == nil && runner.buffered == nil && runner.arguments.count == runner.function.arguments.count
+      runner.buffered == nil && runner.arguments.count == runner.function.arguments.count
       && runner.arguments.count <= 1
     unsafe shape = isSimple ? runner.function.shape : .other
     unsafe slot = runner.arguments.first.map { $0.column ?? -1 } ?? -2
@@ -60,21 +62,22 @@ extension AggregateCall {
   func sharesState(with other: AggregateCall) -> Bool {
     switch (function.shape, other.function.shape) {
     case (.integerSum, .integerSum), (.numericSum, .numericSum): break
-    default: return false
+    default: guard function.kind == .moments, other.function.kind == .moments else { return false }
     }
-    return [self, other].allSatisfy { !$0.isDistinct && $0.orderBy.isEmpty && $0.filter == nil }
-      && arguments.count == 1 && other.arguments.count == 1 && arguments[0].isSame(as: other.arguments[0])
-      && !arguments[0].callsVolatile
+    return [self, other].allSatisfy { !$0.isDistinct && $0.orderBy.isEmpty } && isGivenRows(of: other)
   }
 
   /// Whether both are ordered-set aggregates of the same values in the same order.
   func sharesValues(with other: AggregateCall) -> Bool {
-    guard function.kind == .orderedSet, other.function.kind == .orderedSet else { return false }
-    let (mine, theirs) = (
-      [arguments[0], filter].compactMap { $0 }, [other.arguments[0], other.filter].compactMap { $0 }
-    )
-    return orderBy[0].descending == other.orderBy[0].descending
-      && mine.elementsEqual(theirs) { $0.isSame(as: $1) && !$0.callsVolatile }
+    function.kind == .orderedSet && other.function.kind == .orderedSet
+      && orderBy[0].descending == other.orderBy[0].descending && isGivenRows(of: other)
+  }
+
+  private func isGivenRows(of other: AggregateCall) -> Bool {
+    let mine = aggregatedArguments + [filter ?? .bool(true)]
+    return mine.elementsEqual(other.aggregatedArguments + [other.filter ?? .bool(true)]) {
+      $0.isSame(as: $1) && !$0.callsVolatile
+    }
   }
 }
 

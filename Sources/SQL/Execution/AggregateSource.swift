@@ -316,6 +316,7 @@ final class AggregateSource: EvaluatingSource {
     while index < (unsafe steps.count) {
       let step = unsafe steps[index]
       index &+= 1
+      if let filter = unsafe step.filter, unsafe try !holds(filter) { continue }
       let state = unsafe start + step.stateOffset
       if case .other = unsafe step.shape {
         unsafe try call(step, state, group)
@@ -345,6 +346,11 @@ final class AggregateSource: EvaluatingSource {
   }
 
   @inline(never)
+  private func holds(_ filter: Unmanaged<CompiledExpression>) throws(SQLError) -> Bool {
+    unsafe try filter.takeUnretainedValue().holds(frame, &context)
+  }
+
+  @inline(never)
   private func evaluateArgument(_ step: AggregateStep) throws(SQLError) -> Value {
     unsafe try step.argument.unsafelyUnwrapped.takeUnretainedValue().value(frame, &context)
   }
@@ -355,7 +361,6 @@ final class AggregateSource: EvaluatingSource {
     _ step: AggregateStep, _ state: UnsafeMutableRawPointer, _ group: Int
   ) throws(SQLError) {
     let runner = unsafe step.runner.takeUnretainedValue()
-    if let filter = runner.filter, unsafe !(try filter.holds(frame, &context)) { return }
     var hasNull = false
     for index in runner.arguments.indices {
       let value = unsafe try runner.arguments[index].value(frame, &context)

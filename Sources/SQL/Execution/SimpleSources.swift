@@ -113,14 +113,15 @@ final class GateSource: EvaluatingSource {
 /// Computes expressions into slots.
 final class ProjectSource: EvaluatingSource {
   private let input: RowSource
-  private let slots: [FrameSlot]
+  /// Where each value goes, and where it is if it need only be copied.
+  private let slots: [(target: FrameSlot, source: FrameSlot?)]
   private let expressions: [CompiledExpression]
 
   init(
     _ state: ExecutionState, _ input: RowSource, _ items: [(slot: FrameSlot, expression: TypedExpression)]
   ) throws(SQLError) {
     self.input = input
-    slots = items.map(\.slot)
+    slots = items.map { ($0.slot, $0.expression.columnSlot) }
     expressions = try compile(
       items.map { (item) throws(SQLError) in try SteadyValue.keeping(in: item.expression, state) })
     super.init(state)
@@ -132,7 +133,13 @@ final class ProjectSource: EvaluatingSource {
   override func next() throws(SQLError) -> Bool {
     guard try input.next() else { return false }
     arena.reset()
-    for index in slots.indices { frame[slots[index]] = unsafe try expressions[index].value(frame, &context) }
+    for (index, (target, source)) in slots.enumerated() {
+      if let source {
+        frame[target] = frame[source]
+      } else {
+        frame[target] = unsafe try expressions[index].value(frame, &context)
+      }
+    }
     return true
   }
   override func close() { input.close() }

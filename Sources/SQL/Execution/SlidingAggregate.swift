@@ -57,7 +57,7 @@ final class SlidingAggregate {
 
   private static func isExact(_ function: AggregateFunction) -> Bool {
     if case .count = function.shape { return true }
-    if function.kind != .other { return true }
+    if function.kind == .minimum || function.kind == .maximum { return true }
     return !function.arguments.contains { $0 == .float4 || $0 == .float8 }
   }
 

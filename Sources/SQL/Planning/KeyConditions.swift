@@ -36,7 +36,15 @@ struct KeyCondition {
     default: nil
     }
   }
-  /// How many values that names.
+  /// Those that it may equal, where they are written out.
+  var values: [TypedExpression]? {
+    switch kind {
+    case .equal(let value): [value]
+    case .anyOf(let list): list
+    default: nil
+    }
+  }
+  /// How many values the equality names.
   var count: Int {
     switch kind {
     case .anyOf(let list): list.count
@@ -213,7 +221,7 @@ enum KeyConditions {
     var found: [KeyCondition] = []
     for first in arms.first ?? [] {
       let subject = first.subject
-      if case .equal = first.kind, let values = values(of: subject, arms) {
+      if first.values != nil, let values = values(of: subject, arms) {
         found.append(KeyCondition(kind: .anyOf(values), subject: subject, conjunct: conjunct, isExact: areSingle))
         continue
       }
@@ -247,8 +255,8 @@ enum KeyConditions {
     var constants: Set<Datum> = []
     arms: for arm in arms {
       for condition in arm where condition.subject.isSame(as: subject) {
-        guard case .equal(let value) = condition.kind else { continue }
-        if value.constantValue.map({ constants.insert($0).inserted }) ?? true { values.append(value) }
+        guard let own = condition.values else { continue }
+        values += own.filter { $0.constantValue.map { constants.insert($0).inserted } ?? true }
         continue arms
       }
       return nil

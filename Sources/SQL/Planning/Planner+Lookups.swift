@@ -71,7 +71,8 @@ extension Planner {
       return plan.path.conditions.contains { !slots($0).isSubset(of: own) }
     case .system(let scan): return scan.keys.contains { !slots($0.value).isEmpty }
     case .members(let members): return members.parts.allSatisfy { isLookup($0.plan) }
-    case .project(let input, _), .filter(let input, _), .gate(let input, _): return isLookup(input)
+    case .project(let input, _), .filter(let input, _), .gate(let input, _), .distinct(let input, _, _, _):
+      return isLookup(input)
     case .append(let parts, _): return parts.allSatisfy { isLookup($0.plan) }
     default: return false
     }

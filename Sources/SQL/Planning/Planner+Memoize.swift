@@ -90,7 +90,7 @@ extension Planner {
     return isPure
   }
 
-  private func isPure(_ expression: TypedExpression) -> Bool {
+  func isPure(_ expression: TypedExpression) -> Bool {
     guard !expression.callsVolatile, !expression.callsUsersFunction else { return false }
     return !expression.contains { part in
       guard case .subplan(let id, _) = part.node else { return false }

@@ -237,9 +237,15 @@ extension Planner {
   func window(
     _ window: WindowNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
+    var window = window
+    // Functions that nobody reads are not computed.
+    let used = needed.union(slots(filters))
+    if window.items.contains(where: { !used.contains($0.slot) }), LogicalPlan.window(window).isRepeatable {
+      window.items.removeAll { !used.contains($0.slot) }
+    }
     var node = window
     let own = SlotSet(window.items.map(\.slot))
-    guard !own.isDisjoint(with: needed.union(slots(filters))) || !LogicalPlan.window(window).isRepeatable else {
+    guard !own.isEmpty else {
       return plan(window.input, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
     let partition = SlotSet(window.partition.compactMap(\.columnSlot))

@@ -1,57 +1,6 @@
 internal import Values
 
 extension Planner {
-  /// The cheapest way to read a table under `filters`: as a whole, along one index, or by an index for each arm of an OR.
-  func read(
-    _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
-  ) -> PlanNode {
-    let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
-    let isInOrder = limit != nil && !wanted.isEmpty && Planner.satisfies(one.order, wanted)
-    guard !isInOrder, let several = byArms(scan, needed, filters), several.cost < one.cost else { return one }
-    return several
-  }
-
-  /// `a = 1 OR b = 2`: the rows of the first arm, then those of the second that are not in the first.
-  private func byArms(_ scan: TableScan, _ needed: SlotSet, _ filters: [TypedExpression]) -> PlanNode? {
-    conditions: for (index, condition) in filters.enumerated() {
-      guard case .or(let arms) = condition.node, arms.count <= 8, !condition.hasSubplan, !condition.callsVolatile else {
-        continue
-      }
-      var rest = filters
-      rest.remove(at: index)
-      // Estimates take much longer than a look at the indexes.
-      guard arms.allSatisfy({ mayHaveBounds(scan, rest + $0.conjuncts) }) else { continue }
-      var nodes: [PlanNode] = []
-      for arm in arms.indices {
-        let others = arms[..<arm].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
-        let node = self.scan(
-          scan, needed: needed, filters: rest + arms[arm].conjuncts + others, wanted: [], limit: nil)
-        guard node.hasBounds else { continue conditions }
-        // What says nothing of the row may be there to keep the bounds from failing.
-        let guards = TypedExpression.conjunction(arms[arm].conjuncts.filter { slots($0).isDisjoint(with: scan.slots) })
-        nodes.append(
-          guards.map { PlanNode(.gate(node, $0), rows: node.rows, startup: node.startup, cost: node.cost) } ?? node)
-      }
-      return PlanNode(
-        .append(nodes.map { ($0, []) }, slots: []), rows: nodes.reduce(0) { $0 + $1.rows },
-        cost: nodes.reduce(0) { $0 + $1.cost })
-    }
-    return nil
-  }
-
-  /// Whether an index, or the table's own order, may have the rows together that satisfy the conditions.
-  private func mayHaveBounds(_ scan: TableScan, _ filters: [TypedExpression]) -> Bool {
-    let own = SlotSet(scan.columnSlots)
-    let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
-    let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
-    return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
-      if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.beginsNested == true { return true }
-      var path = AccessPath(index: index)
-      _ = addBounds((index ?? scan.table.primaryIndex)?.keys ?? [], scan, conditions, keys, to: &path)
-      return path.hasBounds
-    }
-  }
-
   /// The cheapest way to read a table under `filters` in one go.
   func scan(
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
@@ -207,10 +156,13 @@ extension Planner {
     if let index {
       path.isIndexOnly = scan.keySlot == nil && isCovered(needed, filter, index, scan)
     }
-    let fraction =
-      path.isPoint
-      ? 0
-      : fraction(predicate + path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }, of: scan)
+    var fraction = 0.0
+    if !path.isPoint {
+      let bounded = indexKeys.prefix(path.equal.count + (path.lower == nil && path.upper == nil ? 0 : 1))
+      let own = path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }
+      fraction = self.fraction(predicate + own.map { part(of: $0, on: bounded, scan) }, of: scan)
+    }
+    let tests = rest.reduce(rest.count) { if case .or(let arms) = $1.node { $0 + arms.count / 8 } else { $0 } }
     let early = rest.filter { condition in
       isOfEntry(condition, scan, path) && !path.conditions.contains { $0.isSame(as: condition) }
     }
@@ -225,7 +177,7 @@ extension Planner {
       var cost =
         hasBounds ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
       cost += matched * (index == nil ? rowCost : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
-      cost += matched * Cost.test * Double(rest.count)
+      cost += matched * Cost.test * Double(tests)
       return cost
     }
     // Paths are compared as if the table had some rows at least: it may grow while the plan is kept, and a serializable
@@ -233,6 +185,14 @@ extension Planner {
     let total = rows(table)
     let usual = total < 100 ? min(fraction, path.equal.isEmpty ? 0.33 : 0.005) : fraction
     return (path, filter, cost(total, fraction), cost(max(total, Cost.leastRows), usual))
+  }
+
+  /// What an OR says of some keys: for `(a, b) IN (…)` an index on a gives the rows with any b.
+  private func part(of condition: TypedExpression, on keys: ArraySlice<IndexKey>, _ scan: TableScan) -> TypedExpression
+  {
+    guard case .or = condition.node else { return condition }
+    let others = scan.slots.subtracting(slots(keys.compactMap { expression(of: $0, scan) }))
+    return impliedPart(condition, slots(condition).subtracting(others)) ?? condition
   }
 
   /// The condition that an index's first column is not null, where it mostly is.

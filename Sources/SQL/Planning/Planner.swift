@@ -430,8 +430,11 @@ final class Planner {
     // Above, the order is known by what is computed here.
     if isOwn { child.order = Array(wanted.prefix(Planner.shared(child.order, order))) }
     if kept.isEmpty { return filtered(child, above) }
+    // Items are computed in their order, so one node does for a query over a query.
+    var (source, all) = (child, kept.map { (slot: $0.slot, expression: folded($0.expression, for: child.rows)) })
+    if case .project(let inner, let first) = child.kind { (source, all) = (inner, first + all) }
     let node = PlanNode(
-      .project(child, kept.map { ($0.slot, folded($0.expression, for: child.rows)) }), rows: child.rows,
+      .project(source, all), rows: child.rows,
       startup: child.startup, cost: child.cost + child.rows * Cost.test,
       order: child.order)
     return filtered(node, above)

@@ -145,9 +145,15 @@ package protocol SetIterator: AnyObject {
   package let combine: (@Sendable (State, State, inout EvaluationContext) throws(SQLError) -> Void)?
   /// The result; the state stays valid (windows ask again and again).
   package let finish: @Sendable (State, inout EvaluationContext) throws(SQLError) -> Value
-  /// For those which planner or executor treat specially. The state of an ordered set is an `OrderedSetState`.
+  /// For those which planner or executor treat specially.
   package let kind: Kind
-  package enum Kind: Sendable { case countAll, minimum, maximum, orderedSet, other }
+  package enum Kind: Sendable {
+    case countAll, minimum, maximum, other
+    /// The state is an `OrderedSetState`.
+    case orderedSet
+    /// Variances and regressions: all of the same arguments have the same state.
+    case moments
+  }
   /// What the executor may do itself with the state, instead of calling `accumulate` with one argument.
   package let shape: Shape
   package enum Shape: Sendable {

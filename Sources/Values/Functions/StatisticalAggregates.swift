@@ -79,7 +79,8 @@ extension FunctionRegistry {
     for (name, isSample, isRoot) in names {
       for type in [TypeID.float4, .float8] {
         aggregate(
-          name, [type], .float8, start: Moments(), { (s, a, _) throws(SQLError) in try s.add(a[0].double) },
+          name, [type], .float8, kind: .moments, start: Moments(),
+          { (s, a, _) throws(SQLError) in try s.add(a[0].double) },
           combine: { (s, t, _) throws(SQLError) in try s.add(t) },
           finish: { (s, _) throws(SQLError) in
             guard s.n > (isSample ? 1 : 0) else { return .null }
@@ -89,7 +90,7 @@ extension FunctionRegistry {
       }
       for type in [TypeID.int2, .int4, .int8, .numeric] {
         aggregate(
-          name, [type], .numeric, start: NumericMoments(),
+          name, [type], .numeric, kind: .moments, start: NumericMoments(),
           { (s, a, c) throws(SQLError) in
             let x = type == .numeric ? a[0] : Numeric.fromInt(a[0].int, c.arena)
             try s.sum.add(x, c.stateArena)
@@ -124,7 +125,7 @@ extension FunctionRegistry {
 
   private mutating func pair(_ name: String, _ finish: @escaping @Sendable (PairMoments) -> Double?) {
     aggregate(
-      name, [.float8, .float8], .float8, start: PairMoments(),
+      name, [.float8, .float8], .float8, kind: .moments, start: PairMoments(),
       { (s, a, _) throws(SQLError) in s.add(a[0].double, a[1].double) },
       finish: { (s, _) throws(SQLError) in s.n == 0 ? .null : finish(s).map { Value($0) } ?? .null })
   }

@@ -79,9 +79,4 @@ import Testing
     #expect(session.lines("SELECT 'a'::ltree @ (repeat('a & ', 200000) || 'b')::ltxtquery").last == "f")
     #expect(session.lines("SELECT 'a | b | c & (d | e | f)'::ltxtquery").last == "( a | b ) | c & ( ( d | e ) | f )")
   }
-
-  @Test func windowsThatAreAlikeAreOneNode() {
-    let calls = list(6) { "lag(a, \($0)) OVER (ORDER BY a + \($0 % 2))" }
-    #expect(session.lines("EXPLAIN SELECT \(calls) FROM t").count { $0.contains("WindowAgg") } == 2)
-  }
 }

@@ -1,0 +1,119 @@
+internal import Values
+
+// `a = 1 OR b = 2`: a scan for each arm, one after the other.
+//
+// A row may satisfy several arms. Of few, each leaves out the rows of those before it. That takes tests by the square of their
+// number, so of many the keys of the rows are remembered instead.
+
+extension Planner {
+  private static let mostArmsTested = 8
+  private static let mostArms = 1000
+  /// Of planning and building the scan of an arm.
+  private static let armCost = 300.0
+
+  /// The cheapest way to read a table under `filters`: as a whole, along one index, or by an index for each arm of an OR.
+  func read(
+    _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+  ) -> PlanNode {
+    let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    var toBeat = one.cost
+    if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
+      // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
+      toBeat *= min(1, max(limit, 1) / max(one.rows, 1)) / 4
+    }
+    return byArms(scan, needed, filters, among: filters.indices, toBeat: toBeat, isNested: false) ?? one
+  }
+
+  /// The cheapest way by one of the filters at `places`, if it costs less than `toBeat`.
+  private func byArms(
+    _ scan: TableScan, _ needed: SlotSet, _ filters: [TypedExpression], among places: Range<Int>, toBeat: Double,
+    isNested: Bool
+  ) -> PlanNode? {
+    var best: PlanNode?
+    var triesLeft = 4
+    for place in places where triesLeft > 0 && toBeat > Cost.point {
+      guard let arms = arms(of: filters[place], scan), !mustStop(after: arms.count * filters.count) else { continue }
+      let toBeat = best?.cost ?? toBeat
+      guard arms.count <= Self.mostArmsTested || Double(arms.count) * Self.armCost < toBeat else { continue }
+      var rest = filters
+      rest.remove(at: place)
+      // Estimates take much longer than a look at the indexes.
+      let mayHelp = arms.allSatisfy { arm in
+        mayHaveBounds(scan, rest + arm.conjuncts)
+          || !isNested && arm.conjuncts.contains { self.arms(of: $0, scan) != nil }
+      }
+      guard mayHelp else { continue }
+      triesLeft -= 1
+      best = scans(of: arms, scan, needed, rest, toBeat: toBeat, isNested: isNested) ?? best
+    }
+    return best
+  }
+
+  private func scans(
+    of arms: [TypedExpression], _ scan: TableScan, _ needed: SlotSet, _ rest: [TypedExpression], toBeat: Double,
+    isNested: Bool
+  ) -> PlanNode? {
+    var (scan, needed) = (scan, needed)
+    let areMany = arms.count > Self.mostArmsTested
+    if areMany {
+      guard let key = scan.keySlot ?? scan.possibleKeySlot else { return nil }
+      scan.keySlot = key
+      needed.insert(key)
+    }
+    var nodes: [PlanNode] = []
+    var (rows, cost) = (0.0, 0.0)
+    for (place, own) in arms.lazy.map(\.conjuncts).enumerated() {
+      let others = areMany ? [] : arms[..<place].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
+      let filters = rest + own + others
+      var node = self.scan(scan, needed: needed, filters: filters, wanted: [], limit: nil)
+      let inner = rest.count..<rest.count + (isNested ? 0 : own.count)
+      if let several = byArms(scan, needed, filters, among: inner, toBeat: node.cost, isNested: true) {
+        node = several
+      } else if !node.hasBounds {
+        return nil
+      }
+      rows += node.rows
+      cost += node.cost + (areMany ? node.rows * Cost.hashBuild : 0)
+      guard cost < toBeat, !mustStop(after: 1024) else { return nil }
+      // What says nothing of the row may be there to keep the bounds from failing.
+      let guards = TypedExpression.conjunction(own.filter { slots($0).isDisjoint(with: scan.slots) })
+      nodes.append(
+        guards.map { PlanNode(.gate(node, $0), rows: node.rows, startup: node.startup, cost: node.cost) } ?? node)
+    }
+    let all = PlanNode(.append(nodes.map { ($0, []) }, slots: []), rows: rows, cost: cost)
+    guard areMany, let key = scan.keySlot else { return all }
+    let saved = needed.intersection(LogicalPlan.scan(scan).slots).sorted()
+    return PlanNode(.distinct(all, [.column(key, .bytea)], saved: saved, sorted: false), rows: rows, cost: cost)
+  }
+
+  /// Of an OR or of `5 IN (a, b)`, where each is the same however often it is computed.
+  private func arms(of condition: TypedExpression, _ scan: TableScan) -> [TypedExpression]? {
+    let arms: [TypedExpression]
+    switch condition.node {
+    case .or(let parts): arms = parts
+    case .inList(let subject, let list, let function, false)
+    where list.allSatisfy({ !slots($0).isDisjoint(with: scan.slots) }):
+      arms = list.map { TypedExpression(.call(function, [subject, $0]), .bool, at: condition.position) }
+    default: return nil
+    }
+    guard arms.count <= Self.mostArms, !condition.callsVolatile else { return nil }
+    let mayDiffer = condition.contains { part in
+      guard case .subplan(let id, _) = part.node, !binder.subqueries[id].outer.isEmpty else { return false }
+      return !slots(part).isDisjoint(with: scan.slots) || !isPure(part)
+    }
+    return mayDiffer ? nil : arms
+  }
+
+  /// Whether an index, or the table's own order, may have the rows together that satisfy the conditions.
+  private func mayHaveBounds(_ scan: TableScan, _ filters: [TypedExpression]) -> Bool {
+    let own = SlotSet(scan.columnSlots)
+    let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
+    let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
+    return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
+      if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.beginsNested == true { return true }
+      var path = AccessPath(index: index)
+      _ = addBounds((index ?? scan.table.primaryIndex)?.keys ?? [], scan, conditions, keys, to: &path)
+      return path.hasBounds
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import SQL
+import Testing
+
+/// Plans of statements as mappers and report tools write them.
+@Suite struct GeneratedPlanTests {
+  private let session: SQLSession
+
+  init() throws {
+    session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, kind int, owner int); CREATE INDEX ON t (kind); CREATE INDEX ON t (owner);
+      INSERT INTO t SELECT i, i % 3, i / 2 FROM generate_series(1, 5000) i
+      """)
+    _ = session.lines("ANALYZE t")
+  }
+
+  private func plan(_ query: String) -> [String] { session.lines("EXPLAIN " + query) }
+
+  @Test func windowsThatAreAlikeAreOneNode() {
+    let calls = (1...6).map { "lag(id, \($0)) OVER (ORDER BY owner + \($0 % 2))" }.joined(separator: ", ")
+    #expect(plan("SELECT \(calls) FROM t").count { $0.contains("WindowAgg") } == 2)
+  }
+
+  @Test func pairsAreFoundByTheColumnThatTellsMore() {
+    let pairs = (1...20).map { "(\($0 % 3), \($0))" }.joined(separator: ", ")
+    #expect(plan("SELECT * FROM t WHERE (kind, owner) IN (\(pairs))").contains { $0.contains("t_owner_idx") })
+  }
+
+  @Test(arguments: [
+    "id = (SELECT 7) OR owner = ANY (ARRAY(SELECT 3))", "8 IN (id, owner)",
+    "id = 9 OR id % 2 = 0 AND (id = 8 OR owner = 4)",
+    (1...12).map { "owner BETWEEN \($0) AND \($0 + 1)" }.joined(separator: " OR "),
+    (1...6).map { "owner = \($0) OR id = \($0)" }.joined(separator: " OR "),
+    (1...20).map { "owner IN (\($0), \($0 * 2), NULL)" }.joined(separator: " OR "),
+  ])
+  func armsHaveTheirIndexesAndGiveEachRowOnce(_ condition: String) {
+    let lines = plan("SELECT * FROM t WHERE \(condition)")
+    #expect(lines.contains { $0.contains("t_owner_idx") } && !lines.contains { $0.contains("Seq Scan") }, "\(lines)")
+    // No index answers a condition in this form.
+    let expected = session.lines("SELECT id FROM t WHERE (\(condition))::int = 1 ORDER BY id")
+    #expect(expected.count > 2)
+    #expect(session.lines("SELECT id FROM t WHERE \(condition) ORDER BY id") == expected)
+    let update = "UPDATE t SET owner = owner + 1 WHERE \(condition) RETURNING id"
+    #expect(session.lines("WITH u AS (\(update)) SELECT id FROM u ORDER BY id") == expected)
+  }
+
+  @Test func rareRowsAreSortedAndFrequentOnesReadInOrder() {
+    #expect(plan("SELECT * FROM t WHERE owner = 5 OR id = 7 ORDER BY id LIMIT 3").contains { $0.contains("Append") })
+    #expect(!plan("SELECT * FROM t WHERE owner < 100 OR id = 7 ORDER BY id LIMIT 3").contains { $0.contains("Append") })
+  }
+}
