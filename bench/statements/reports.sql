@@ -117,3 +117,10 @@ SELECT count(*) FROM tariff JOIN visit v ON tariff.id IN (v.id, v.guest);
 -- 30 the newest rows by either of two columns
 SELECT sum(x.id) FROM tariff, LATERAL (SELECT id FROM visit WHERE guest = tariff.id OR id = tariff.id ORDER BY id DESC
   LIMIT 2) x;
+
+-- 31 the first elements of all arrays
+SELECT sum(n) FROM tariff, LATERAL (
+  SELECT unnest(ARRAY[guest, shop]) n FROM visit WHERE id > tariff.id ORDER BY id LIMIT 4) x WHERE tariff.id < 20;
+
+-- 32 the visits of the last thirty days, for each visit
+SELECT sum(n) FROM (SELECT count(*) OVER (ORDER BY made RANGE interval '30 days' PRECEDING) n FROM visit) x;

@@ -67,7 +67,7 @@ extension AggregateCall {
     return [self, other].allSatisfy { !$0.isDistinct && $0.orderBy.isEmpty } && isGivenRows(of: other)
   }
 
-  /// Whether both are ordered-set aggregates of the same values in the same order.
+  /// Whether both are ordered-set aggregates of the same values, which have no nulls, in the same order.
   func sharesValues(with other: AggregateCall) -> Bool {
     function.kind == .orderedSet && other.function.kind == .orderedSet
       && orderBy[0].descending == other.orderBy[0].descending && isGivenRows(of: other)

@@ -40,6 +40,7 @@ final class BufferedRows {
     var kept = call.aggregatedArguments
     argumentCount = kept.count
     let orderColumns = call.orderBy.map { key in
+      // WITHIN GROUP names its argument and its key at once.
       if call.function.kind == .orderedSet { return 0 }
       if let column = kept.firstIndex(where: { $0.isSame(as: key.expression) }) { return column }
       kept.append(key.expression)

@@ -3,10 +3,10 @@ internal import Values
 
 // Window functions: a partition at a time.
 //
-// The input is ordered by partition and order, so a partition is a run of rows. It is kept whole; for each row the frame's
-// bounds are found and every call evaluated. Peers are rows equal in the order's keys. An aggregate over a frame that only
-// grows (its start stays) keeps its state from row to row, so the usual running sums cost one step a row; one that moves is
-// a SlidingAggregate's where that can be; any other is computed anew.
+// The input is ordered by partition and order, so a partition is a run of rows. It is kept whole, beyond work_mem in a
+// file; for each row the frame's bounds are found and every call evaluated. Peers are rows equal in the order's keys. An
+// aggregate over a frame that only grows (its start stays) keeps its state from row to row, so the usual running sums cost one
+// step a row; one that moves is a SlidingAggregate's where that can be; any other is computed anew.
 //
 // Under LIMIT, where no call looks far ahead, a partition is read in pieces, each as long as all before it.
 
@@ -40,10 +40,8 @@ final class WindowSource: EvaluatingSource {
   private let input: RowSource
   private let window: WindowNode
   private let saved: [FrameSlot]
-  private let partition: [CompiledExpression]
-  private let partitionOrders: [KeyOrder]
-  private let order: [CompiledExpression]
-  private let orders: [KeyOrder]
+  private let partition: KeyRun
+  private let order: KeyRun
   private let calls: [Call]
   private let startOffset: CompiledExpression?
   private let endOffset: CompiledExpression?
@@ -53,18 +51,23 @@ final class WindowSource: EvaluatingSource {
   private let rangeColumn: Int
   private var startDistance = 0
   private var endDistance = 0
-  private let store: RowStore
+  private let store: KeptRows
   private let firstSaved: Int
-  private var peerStart: [Int32] = []
-  private var peerEnd: [Int32] = []
-  private var group: [Int32] = []
+  /// The first row of each group of peers.
+  private var groupStarts: [Int32] = []
   private var row = 0
+  /// Those of `row`, and the number of their group.
+  private var peers = 0..<0
+  private var group = -1
+  /// Where `rangeBound` has found the frame before.
+  private var lastRange = (start: 0, end: 0)
   /// So many rows of the partition have all that their values depend on.
   private var settled = 0
   private var isWhole = true
   private var hasPending = false
   private var isAtEnd = false
-  private let pending: RowStore
+  /// The input's last row. Parts of the next one may still lie in it, so two stores take turns.
+  private var pending: (row: RowStore, before: RowStore)
   private let stateMemory: UnsafeMutableRawPointer
   private var running: [(start: Int, end: Int)] = []
   private let stateArena = Arena(initialBytes: 1024)
@@ -73,12 +76,10 @@ final class WindowSource: EvaluatingSource {
     self.input = input
     self.window = window
     self.saved = saved
-    partition = try compile(window.partition)
-    partitionOrders = window.partition.map { KeyOrder(SortKey($0)) }
-    order = try compile(window.order.map(\.expression))
-    orders = window.order.map { KeyOrder($0) }
+    partition = try KeyRun(window.partition.map { SortKey($0) })
+    order = try KeyRun(window.order)
     var calls: [Call] = []
-    var column = partition.count + order.count
+    var column = 0
     var bytes = 0
     for item in window.items {
       let call = try Call(item, firstColumn: column)
@@ -115,8 +116,12 @@ final class WindowSource: EvaluatingSource {
         call.sliding = SlidingAggregate(function, workMemoryBytes: limit)
       }
     }
-    store = RowStore(width: column + saved.count, limitBytes: limit)
-    pending = RowStore(width: max(saved.count, 1), limitBytes: limit)
+    store = KeptRows(width: column + saved.count, limitBytes: limit) {
+      [unowned state] () throws(SQLError) in try state.services.temporaryFile()
+    }
+    // The row, both ends of its frame, which may lie between two chunks, and wherever each call looks.
+    store.placeCount = 5 + calls.count
+    pending = (RowStore(width: saved.count, limitBytes: .max), RowStore(width: saved.count, limitBytes: .max))
     unsafe stateMemory = .allocate(byteCount: max(bytes, 16), alignment: 16)
     super.init(state)
     unsafe context.stateArena = stateArena
@@ -154,40 +159,38 @@ final class WindowSource: EvaluatingSource {
   /// Adds the frame's row to the partition if it belongs to it.
   private func add() throws(SQLError) -> Bool {
     arena.reset()
-    for index in partition.indices where store.count > 0 {
-      let value = unsafe try partition[index].value(frame, &context)
-      if partitionOrders[index].compare(store.value(0, index), value) != 0 { return false }
+    if unsafe try partition.begins(frame, &context), store.count > 0 { return false }
+    if unsafe try order.begins(frame, &context) {
+      guard let start = Int32(exactly: store.count) else {
+        throw SQLError(.programLimit, "a window's partition has more than \(Int32.max) rows")
+      }
+      groupStarts.append(start)
     }
-    let row = store.addRow()
-    for index in partition.indices { unsafe store.set(row, index, try partition[index].value(frame, &context)) }
-    for index in order.indices {
-      unsafe store.set(row, partition.count + index, try order[index].value(frame, &context))
-    }
+    try store.addRow()
     for call in calls {
       for (index, argument) in call.arguments.enumerated() {
-        unsafe store.set(row, call.firstColumn + index, try argument.value(frame, &context))
+        unsafe store.set(call.firstColumn + index, try argument.value(frame, &context))
       }
       if let filter = call.filter {
-        unsafe store.set(row, call.firstColumn + call.arguments.count, try filter.value(frame, &context))
+        unsafe store.set(call.firstColumn + call.arguments.count, try filter.value(frame, &context))
       }
     }
     for (index, expression) in range.enumerated() {
-      unsafe store.set(row, rangeColumn + index, try expression?.value(frame, &context) ?? .null)
+      unsafe store.set(rangeColumn + index, try expression?.value(frame, &context) ?? .null)
     }
-    for (index, slot) in saved.enumerated() { store.set(row, firstSaved + index, frame[slot]) }
+    for (index, slot) in saved.enumerated() { store.set(firstSaved + index, frame[slot]) }
     try tick()
-    if store.isCheckDue {
-      try store.checkLimit("a window's partition")
-      try state.services.checkInterrupt()
-    }
+    if store.count & 0xff == 0 { try state.services.checkInterrupt() }
     return true
   }
 
   private func readPartition() throws(SQLError) -> Bool {
     store.removeAll()
-    row = 0
+    groupStarts.removeAll(keepingCapacity: true)
+    order.reset()
+    (row, peers, group, lastRange) = (0, 0..<0, -1, (0, 0))
     if hasPending {
-      pending.load(0, frame, saved)
+      pending.row.load(0, frame, saved)
       hasPending = false
       _ = try add()
     }
@@ -206,8 +209,7 @@ final class WindowSource: EvaluatingSource {
   private func readPiece() throws(SQLError) {
     repeat {
       try read(upTo: window.lookahead == nil ? .max : max(32, 2 * store.count))
-      try findPeers()
-      settled = isWhole ? store.count : Int(peerStart[store.count - 1]) - (window.lookahead ?? 0)
+      settled = isWhole ? store.count : start(ofGroup: groupStarts.count - 1) - (window.lookahead ?? 0)
     } while !isWhole && settled <= row
   }
 
@@ -216,112 +218,90 @@ final class WindowSource: EvaluatingSource {
     while !isAtEnd {
       guard store.count < count else {
         isWhole = false
-        return
+        return keepInputRow()
       }
       guard try input.next() else {
         isAtEnd = true
         break
       }
       if !(try add()) {
-        pending.removeAll()
-        pending.append(frame, saved)
+        keepInputRow()
         hasPending = true
         break
       }
     }
   }
 
-  private func findPeers() throws(SQLError) {
-    let count = store.count
-    peerStart = Array(repeating: 0, count: count)
-    peerEnd = Array(repeating: 0, count: count)
-    group = Array(repeating: 0, count: count)
-    var start = 0
-    var number: Int32 = 0
-    while start < count {
-      var end = start + 1
-      while end < count, isPeer(start, end) {
-        try tick()
-        end += 1
-      }
-      try tick()
-      for row in start..<end {
-        peerStart[row] = Int32(start)
-        peerEnd[row] = Int32(end)
-        group[row] = number
-      }
-      start = end
-      number += 1
-    }
+  private func keepInputRow() {
+    pending = (pending.before, pending.row)
+    pending.row.removeAll()
+    pending.row.append(frame, saved)
+    pending.row.load(0, frame, saved)
   }
-  private func isPeer(_ a: Int, _ b: Int) -> Bool {
-    for (index, order) in orders.enumerated() {
-      let column = partition.count + index
-      if order.compare(store.value(a, column), store.value(b, column)) != 0 { return false }
-    }
-    return true
+
+  private func start(ofGroup number: Int) -> Int {
+    number < groupStarts.count ? Int(groupStarts[max(number, 0)]) : store.count
+  }
+
+  /// A column of a kept row, valid until the next row is given.
+  private func value(_ row: Int, _ column: Int) throws(SQLError) -> Value {
+    let value = try store.columns(row, from: column, count: 1)[0]
+    return store.hasSpilled ? value.copied(into: arena) : value
   }
 
   // MARK: Frames
 
   /// The frame of `row`, without exclusion: rows `start ..< end`.
-  private func bounds(_ row: Int) -> (start: Int, end: Int) {
+  private func bounds() throws(SQLError) -> (start: Int, end: Int) {
     let count = store.count
-    func groupStart(_ number: Int) -> Int {
-      var (low, high) = (0, count)
-      while low < high {
-        let middle = (low + high) / 2
-        if Int(group[middle]) < number { low = middle + 1 } else { high = middle }
-      }
-      return low
-    }
-    func position(_ bound: WindowNode.Frame.Bound, _ distance: Int, isStart: Bool) -> Int {
+    func position(_ bound: WindowNode.Frame.Bound, _ distance: Int, isStart: Bool) throws(SQLError) -> Int {
       switch (bound, window.frame.mode) {
       case (.unboundedPreceding, _): return 0
       case (.unboundedFollowing, _): return count
       case (.currentRow, .rows): return isStart ? row : row + 1
-      case (.currentRow, _): return Int(isStart ? peerStart[row] : peerEnd[row])
-      case (.preceding, .range), (.following, .range): return rangeBound(row, isStart: isStart)
-      case (.preceding, .groups): return groupStart(Int(group[row]) - distance + (isStart ? 0 : 1))
-      case (.following, .groups): return groupStart(Int(group[row]) + distance + (isStart ? 0 : 1))
+      case (.currentRow, _): return isStart ? peers.lowerBound : peers.upperBound
+      case (.preceding, .range), (.following, .range): return try rangeBound(isStart: isStart)
+      case (.preceding, .groups): return self.start(ofGroup: group - distance + (isStart ? 0 : 1))
+      case (.following, .groups): return self.start(ofGroup: group + distance + (isStart ? 0 : 1))
       case (.preceding, _): return max(0, min(count, row - distance + (isStart ? 0 : 1)))
       case (.following, _): return max(0, min(count, row + distance + (isStart ? 0 : 1)))
       }
     }
-    let start = position(window.frame.start, startDistance, isStart: true)
-    let end = position(window.frame.end, endDistance, isStart: false)
+    let start = try position(window.frame.start, startDistance, isStart: true)
+    let end = try position(window.frame.end, endDistance, isStart: false)
     return (min(start, count), max(min(start, count), end))
   }
 
   /// RANGE with an offset: the first row at or behind where the frame begins, or behind where it ends. Rows whose key is
   /// null have each other for their frame, and are in no other's.
-  private func rangeBound(_ row: Int, isStart: Bool) -> Int {
+  private func rangeBound(isStart: Bool) throws(SQLError) -> Int {
     guard let order = rangeOrder else { return 0 }
-    let wanted = store.value(row, rangeColumn + (isStart ? 1 : 2))
-    if wanted.isNull { return Int(isStart ? peerStart[row] : peerEnd[row]) }
-    var low = 0
-    var high = store.count
-    while low < high {
-      let middle = (low + high) / 2
-      let key = store.value(middle, rangeColumn)
-      let result = order.compare(key, wanted)
-      if isStart ? result < 0 : result <= 0 { low = middle + 1 } else { high = middle }
+    let wanted = try value(row, rangeColumn + (isStart ? 1 : 2))
+    if wanted.isNull { return isStart ? peers.lowerBound : peers.upperBound }
+    func isBefore(_ other: Int) throws(SQLError) -> Bool {
+      try tick()
+      let result = order.compare(try store.columns(other, from: rangeColumn, count: 1)[0], wanted)
+      return isStart ? result < 0 : result <= 0
     }
-    return low
+    // Frames move forward, but for a little where months have different lengths.
+    var place = isStart ? lastRange.start : lastRange.end
+    while place > 0, try !isBefore(place - 1) { place -= 1 }
+    while place < store.count, try isBefore(place) { place += 1 }
+    if isStart { lastRange.start = place } else { lastRange.end = place }
+    return place
   }
 
-  private func isExcluded(_ other: Int, from row: Int) -> Bool {
+  private func isExcluded(_ other: Int) -> Bool {
     switch window.frame.exclusion {
     case nil: false
     case .currentRow: other == row
-    case .group: other >= Int(peerStart[row]) && other < Int(peerEnd[row])
-    case .ties: other != row && other >= Int(peerStart[row]) && other < Int(peerEnd[row])
+    case .group: peers.contains(other)
+    case .ties: other != row && peers.contains(other)
     }
   }
 
   /// The rows of a frame that are not excluded, as intervals that are not empty.
   private func included(_ frame: Range<Int>) -> [Range<Int>] {
-    let peers = Int(peerStart[row])..<Int(peerEnd[row])
     let parts: [Range<Int>] =
       switch window.frame.exclusion {
       case nil: [frame]
@@ -337,7 +317,7 @@ final class WindowSource: EvaluatingSource {
   override func next() throws(SQLError) -> Bool {
     if row >= settled, !isWhole {
       // The input goes on from the row that it gave last.
-      store.load(store.count - 1, frame, saved, from: firstSaved)
+      pending.row.load(0, frame, saved)
       try readPiece()
     }
     if row >= store.count {
@@ -346,6 +326,10 @@ final class WindowSource: EvaluatingSource {
     arena.reset()
     // A frame may be sought over the whole partition, for every row.
     try state.stop.check()
+    if row == peers.upperBound {
+      group += 1
+      peers = row..<start(ofGroup: group + 1)
+    }
     var offset = 0
     for (number, call) in calls.enumerated() {
       switch call.kind {
@@ -355,7 +339,8 @@ final class WindowSource: EvaluatingSource {
       case .ranking(let function): frame[call.slot] = try ranking(function, call)
       }
     }
-    store.load(row, frame, saved, from: firstSaved)
+    let columns = try store.columns(row, from: firstSaved, count: saved.count)
+    for index in saved.indices { frame[saved[index]] = columns[index] }
     row += 1
     return true
   }
@@ -363,7 +348,7 @@ final class WindowSource: EvaluatingSource {
   private func aggregate(
     _ function: AggregateFunction, _ call: Call, _ number: Int, _ offset: Int
   ) throws(SQLError) -> Value {
-    let (start, end) = bounds(row)
+    let (start, end) = try bounds()
     let isSame = call.last?.rows == start..<end && window.frame.exclusion == nil
     if isSame, let known = call.last?.value { return known }
     let value = try compute(function, call, number, offset, from: start, to: end)
@@ -389,7 +374,7 @@ final class WindowSource: EvaluatingSource {
       unsafe memory.initializeMemory(as: UInt8.self, repeating: 0, count: call.stateBytes)
       unsafe function.initialize(memory)
     }
-    for other in from..<max(from, end) where !isExcluded(other, from: row) {
+    for other in from..<max(from, end) where !isExcluded(other) {
       try unsafe add(other, to: memory, function, call, &context)
     }
     running[number] = (start, end)
@@ -405,23 +390,23 @@ final class WindowSource: EvaluatingSource {
     _ context: inout EvaluationContext
   ) throws(SQLError) {
     try tick()
-    if call.filter != nil, !store.value(other, call.firstColumn + call.arguments.count).isTrue { return }
-    let arguments = store.arguments(other, from: call.firstColumn, count: call.arguments.count)
+    if call.filter != nil, try !value(other, call.firstColumn + call.arguments.count).isTrue { return }
+    let arguments = try store.columns(other, from: call.firstColumn, count: call.arguments.count)
     if function.isStrict, (0..<arguments.count).contains(where: { arguments[$0].isNull }) { return }
     try unsafe function.accumulate(state, arguments, &context)
   }
 
   private func ranking(_ function: WindowFunction, _ call: Call) throws(SQLError) -> Value {
     let count = store.count
-    func argument(_ index: Int, of other: Int) -> Value { store.value(other, call.firstColumn + index) }
+    func argument(_ index: Int, of other: Int) throws(SQLError) -> Value { try value(other, call.firstColumn + index) }
     switch function {
     case .rowNumber: return Value(row + 1)
-    case .rank: return Value(Int(peerStart[row]) + 1)
-    case .denseRank: return Value(Int(group[row]) + 1)
-    case .percentRank: return Value(count > 1 ? Double(peerStart[row]) / Double(count - 1) : 0)
-    case .cumeDist: return Value(Double(peerEnd[row]) / Double(count))
+    case .rank: return Value(peers.lowerBound + 1)
+    case .denseRank: return Value(group + 1)
+    case .percentRank: return Value(count > 1 ? Double(peers.lowerBound) / Double(count - 1) : 0)
+    case .cumeDist: return Value(Double(peers.upperBound) / Double(count))
     case .ntile:
-      let buckets = argument(0, of: row)
+      let buckets = try argument(0, of: row)
       if buckets.isNull { return .null }
       guard buckets.int > 0 else {
         throw SQLError(SQLState(rawValue: "22014"), "argument of ntile must be greater than zero")
@@ -431,32 +416,32 @@ final class WindowSource: EvaluatingSource {
       let boundary = extra * (size + 1)
       return Value(row < boundary ? row / (size + 1) + 1 : extra + (size == 0 ? 0 : (row - boundary) / size) + 1)
     case .lag, .lead:
-      let offset = call.arguments.count > 1 ? argument(1, of: row) : Value(1)
+      let offset = call.arguments.count > 1 ? try argument(1, of: row) : Value(1)
       if offset.isNull { return .null }
       let distance = Int(clamping: offset.int)
       let (target, overflow) =
         function == .lag ? row.subtractingReportingOverflow(distance) : row.addingReportingOverflow(distance)
-      if !overflow, target >= 0, target < count { return argument(0, of: target) }
-      return call.arguments.count > 2 ? argument(2, of: row) : .null
+      if !overflow, target >= 0, target < count { return try argument(0, of: target) }
+      return call.arguments.count > 2 ? try argument(2, of: row) : .null
     case .firstValue, .lastValue, .nthValue:
-      let (start, end) = bounds(row)
+      let (start, end) = try bounds()
       if window.frame.exclusion == nil, function != .nthValue {
         guard start < end else { return .null }
-        return argument(0, of: function == .firstValue ? start : end - 1)
+        return try argument(0, of: function == .firstValue ? start : end - 1)
       }
       let parts = included(start..<end)
       switch function {
-      case .firstValue: return parts.first.map { argument(0, of: $0.lowerBound) } ?? .null
-      case .lastValue: return parts.last.map { argument(0, of: $0.upperBound - 1) } ?? .null
+      case .firstValue: return parts.isEmpty ? .null : try argument(0, of: parts[0].lowerBound)
+      case .lastValue: return parts.isEmpty ? .null : try argument(0, of: parts[parts.count - 1].upperBound - 1)
       default:
-        let n = argument(1, of: row)
+        let n = try argument(1, of: row)
         if n.isNull { return .null }
         guard n.int > 0 else {
           throw SQLError(SQLState(rawValue: "22016"), "argument of nth_value must be greater than zero")
         }
         var left = n.int - 1
         for part in parts {
-          if left < part.count { return argument(0, of: part.lowerBound + Int(left)) }
+          if left < part.count { return try argument(0, of: part.lowerBound + Int(left)) }
           left -= Int64(part.count)
         }
         return .null
@@ -466,6 +451,7 @@ final class WindowSource: EvaluatingSource {
 
   override func close() {
     input.close()
+    groupStarts = []
     store.removeAll()
   }
 }

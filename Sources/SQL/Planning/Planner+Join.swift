@@ -103,6 +103,9 @@ extension Planner {
     switch narrowed(node, conditions) {
     case .join(.right, let left, let right, let condition):
       flatten(.join(.left, right, left, condition: condition), &leaves, &conditions, isDeep: isDeep)
+    // EXISTS and IN become joins in ON as they do in WHERE.
+    case .join(.inner, let left, let right, let condition?) where condition.hasSubplan && !condition.callsVolatile:
+      flatten(.filter(.join(.inner, left, right, condition: nil), condition), &leaves, &conditions, isDeep: isDeep)
     case .join(let kind, let left, let right, let condition) where kind != .full:
       let parts = condition.map { self.parts(of: $0) } ?? []
       let rightSlots = right.slots

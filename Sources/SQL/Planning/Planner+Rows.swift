@@ -195,7 +195,7 @@ extension Planner {
     _ node: AggregateNode, _ inner: SlotSet, filters: [TypedExpression]
   ) -> PlanNode? {
     guard node.keys.isEmpty, node.sets.count == 1, node.groupings.isEmpty, node.input.isOneTable,
-      1...4 ~= node.aggregates.count
+      1...16 ~= node.aggregates.count
     else { return nil }
     var result: PlanNode?
     for item in node.aggregates {
@@ -215,7 +215,7 @@ extension Planner {
 
   private func extremum(_ node: AggregateNode, _ inner: SlotSet) -> PlanNode? {
     let call = node.aggregates[0].call
-    guard call.function.kind == .minimum || call.function.kind == .maximum, !call.isDistinct, call.filter == nil,
+    guard call.function.kind == .minimum || call.function.kind == .maximum, call.filter == nil,
       call.arguments.count == 1, !call.arguments[0].callsVolatile, !call.arguments[0].hasSubplan
     else { return nil }
     let subject = call.arguments[0]

@@ -301,10 +301,14 @@ final class Planner {
     case .projectSet(let input, let function):
       let own = SlotSet(function.slots)
       let (below, above) = split(filters) { $0.isDisjoint(with: own) }
+      let order = Array(wanted.prefix { slots($0.expression).isDisjoint(with: own) })
       let child = plan(
-        input, needed: needed.union(slots(function.expressions)).union(slots(above)), filters: below)
+        input, needed: needed.union(slots(function.expressions)).union(slots(above)), filters: below, wanted: order,
+        limit: above.isEmpty && !order.isEmpty ? limit : nil)
       return filtered(
-        PlanNode(.projectSet(child, function), rows: child.rows * 10, cost: child.cost + child.rows * 10), above)
+        PlanNode(
+          .projectSet(child, function), rows: child.rows * 10, startup: child.startup,
+          cost: child.cost + child.rows * 10, order: Array(order.prefix(Planner.shared(child.order, order)))), above)
     case .join: return join(node, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .aggregate(let aggregate):
       return self.aggregate(aggregate, needed: needed, filters: filters, wanted: wanted, limit: limit)
@@ -456,7 +460,6 @@ final class Planner {
   private func isMovable(_ expression: TypedExpression) -> Bool {
     !expression.callsVolatile && !expression.hasSubplan
   }
-
 }
 
 extension TypedExpression {

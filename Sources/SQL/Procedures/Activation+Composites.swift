@@ -87,6 +87,11 @@ extension Activation {
     for (index, piece) in subscripts.enumerated() {
       let (place, placeType) = try self.value(piece)
       areNumbers.append(isJSON && (placeType.id == .int2 || placeType.id == .int4))
+      guard !isJSON || areNumbers[index] || placeType.id == .unknown || placeType.id.info.category == .string else {
+        throw SQLError(
+          .datatypeMismatch, "subscript type \(placeType.description) is not supported",
+          hint: "jsonb subscript must be coercible to either integer or text.")
+      }
       arguments[index + 1] = try convert(place, placeType, areNumbers[index] ? .int4 : .text).copied(
         into: evaluator.arena)
     }

@@ -10,7 +10,7 @@ internal import Values
 //
 // 1. Rows 0 ..< spilled are in the file, in order, each in exactly one chunk; the others are in `recent`, in order.
 // 2. Memory is at most work_mem, 24 bytes for each chunk, and a chunk (or, for rows that were in memory when it came to
-//    them, what was there) for each reader.
+//    them, what was there) for each reader and place.
 
 /// Rows in the order in which they were added, to be read at any place.
 final class KeptRows {
@@ -29,6 +29,11 @@ final class KeptRows {
   private var chunks: [Chunk] = []
   /// Where `load` has read last. Not a `KeptReader`: it and these rows would keep each other for ever.
   private var loaded: (first: Int, rows: RowStore)?
+
+  /// The chunks that `columns` has read, the latest first.
+  private var places: [(first: Int, rows: RowStore)] = []
+  /// At how many places `columns` reads in turns.
+  var placeCount = 1
 
   /// - Parameter makeFile: called at most once, when `limitBytes` are exceeded.
   init(width: Int, limitBytes: Int, makeFile: @escaping () throws(SQLError) -> TemporaryFile) {
@@ -64,12 +69,33 @@ final class KeptRows {
     for column in 0..<buffer.count { buffer[column] = rows.value(row - first, column) }
   }
 
+  var hasSpilled: Bool { spilled > 0 }
+
+  /// Some columns of any row. They are valid until a row is added and, if `hasSpilled`, until the next call.
+  @inline(__always)
+  func columns(_ row: Int, from first: Int, count: Int) throws(SQLError) -> Arguments {
+    if row >= spilled { return recent.arguments(row &- spilled, from: first, count: count) }
+    return try spilledColumns(row, from: first, count: count)
+  }
+
+  @inline(never)
+  private func spilledColumns(_ row: Int, from first: Int, count: Int) throws(SQLError) -> Arguments {
+    if let place = places.firstIndex(where: { row >= $0.first && row - $0.first < $0.rows.count }) {
+      for earlier in 0..<place { places.swapAt(earlier, place) }
+    } else {
+      if places.count >= placeCount { places.removeLast() }
+      places.insert(try rows(around: row), at: 0)
+    }
+    return places[0].rows.arguments(row - places[0].first, from: first, count: count)
+  }
+
   /// Forgets the rows. Readers are to be reset.
   func removeAll() {
     if spilled > 0 {
       recent = RowStore(width: width, limitBytes: limitBytes)
       spilled = 0
       chunks = []
+      places = []
       file = nil
     } else {
       recent.removeAll()

@@ -45,6 +45,18 @@ import Testing
     #expect(session.lines("WITH u AS (\(update)) SELECT id FROM u ORDER BY id") == expected)
   }
 
+  @Test func setsKeepTheOrderOfTheirRows() {
+    let query = "SELECT id, generate_series(2, owner) n FROM t ORDER BY id"
+    #expect(!plan(query + " LIMIT 3").contains { $0.contains("Sort") })
+    #expect(session.lines(query + ", n DESC LIMIT 3").suffix(3) == ["4 | 2", "5 | 2", "6 | 3"])
+  }
+
+  @Test func subqueriesInOnBecomeJoins() {
+    let query = "SELECT count(*) FROM t JOIN t u ON u.id = t.owner AND t.id IN (SELECT owner FROM t WHERE id < 9)"
+    #expect(!plan(query).contains { $0.contains("SubPlan") })
+    #expect(session.lines(query).last == "3")
+  }
+
   @Test func rareRowsAreSortedAndFrequentOnesReadInOrder() {
     #expect(plan("SELECT * FROM t WHERE owner = 5 OR id = 7 ORDER BY id LIMIT 3").contains { $0.contains("Append") })
     #expect(!plan("SELECT * FROM t WHERE owner < 100 OR id = 7 ORDER BY id LIMIT 3").contains { $0.contains("Append") })
