@@ -2,13 +2,14 @@ internal import Values
 
 // `a = 1 OR b = 2`: a scan for each arm, one after the other.
 //
-// A row may satisfy several arms. Of few, each leaves out the rows of those before it. That takes tests by the square of their
-// number, so of many the keys of the rows are remembered instead.
+// A row may satisfy several arms. With few arms, each leaves out the rows of those before it. Such tests grow by the square of
+// the arms, so with many the keys of the rows are remembered instead. An arm may have arms of its own, but those may not.
 
 extension Planner {
   private static let mostArmsTested = 8
   private static let mostArms = 1000
-  /// Of planning and building the scan of an arm.
+  private static let mostConditionsTried = 4
+  /// What planning an arm takes: many are tried only where the other way costs more than that.
   private static let armCost = 300.0
 
   /// The cheapest way to read a table under `filters`: as a whole, along one index, or by an index for each arm of an OR.
@@ -16,12 +17,25 @@ extension Planner {
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    guard filters.contains(where: { arms(of: $0, scan) != nil }) else { return one }
     var toBeat = one.cost
     if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
       // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
       toBeat *= min(1, max(limit, 1) / max(one.rows, 1)) / 4
     }
-    return byArms(scan, needed, filters, among: filters.indices, toBeat: toBeat, isNested: false) ?? one
+    // Each arm tests the other filters, but for those that must see a row once: `pg_try_advisory_lock(id)`.
+    let (below, above) = (filters.filter(mayRepeat), filters.filter { !mayRepeat($0) })
+    let several = byArms(scan, needed.union(slots(above)), below, among: below.indices, toBeat: toBeat, isNested: false)
+    return several.map { filtered($0, above) } ?? one
+  }
+
+  /// Whether a condition may be computed again for the same row. A subquery that reads nothing around it runs once anyway.
+  private func mayRepeat(_ condition: TypedExpression) -> Bool {
+    !condition.callsVolatile
+      && !condition.contains { part in
+        guard case .subplan(let id, _) = part.node else { return false }
+        return !binder.subqueries[id].outer.isEmpty && !isPure(part)
+      }
   }
 
   /// The cheapest way by one of the filters at `places`, if it costs less than `toBeat`.
@@ -30,7 +44,7 @@ extension Planner {
     isNested: Bool
   ) -> PlanNode? {
     var best: PlanNode?
-    var triesLeft = 4
+    var triesLeft = Self.mostConditionsTried
     for place in places where triesLeft > 0 && toBeat > Cost.point {
       guard let arms = arms(of: filters[place], scan), !mustStop(after: arms.count * filters.count) else { continue }
       let toBeat = best?.cost ?? toBeat
@@ -56,7 +70,8 @@ extension Planner {
     var (scan, needed) = (scan, needed)
     let areMany = arms.count > Self.mostArmsTested
     if areMany {
-      guard let key = scan.keySlot ?? scan.possibleKeySlot else { return nil }
+      guard scan.guards.allSatisfy(mayRepeat) else { return nil }
+      let key = scan.keySlot ?? binder.newSlot(.bytea)
       scan.keySlot = key
       needed.insert(key)
     }
@@ -86,7 +101,7 @@ extension Planner {
     return PlanNode(.distinct(all, [.column(key, .bytea)], saved: saved, sorted: false), rows: rows, cost: cost)
   }
 
-  /// Of an OR or of `5 IN (a, b)`, where each is the same however often it is computed.
+  /// Of an OR or of `5 IN (a, b)`.
   private func arms(of condition: TypedExpression, _ scan: TableScan) -> [TypedExpression]? {
     let arms: [TypedExpression]
     switch condition.node {
@@ -96,12 +111,7 @@ extension Planner {
       arms = list.map { TypedExpression(.call(function, [subject, $0]), .bool, at: condition.position) }
     default: return nil
     }
-    guard arms.count <= Self.mostArms, !condition.callsVolatile else { return nil }
-    let mayDiffer = condition.contains { part in
-      guard case .subplan(let id, _) = part.node, !binder.subqueries[id].outer.isEmpty else { return false }
-      return !slots(part).isDisjoint(with: scan.slots) || !isPure(part)
-    }
-    return mayDiffer ? nil : arms
+    return arms.count <= Self.mostArms ? arms : nil
   }
 
   /// Whether an index, or the table's own order, may have the rows together that satisfy the conditions.

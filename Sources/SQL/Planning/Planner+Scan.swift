@@ -162,6 +162,7 @@ extension Planner {
       let own = path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }
       fraction = self.fraction(predicate + own.map { part(of: $0, on: bounded, scan) }, of: scan)
     }
+    // A long OR counts as several tests.
     let tests = rest.reduce(rest.count) { if case .or(let arms) = $1.node { $0 + arms.count / 8 } else { $0 } }
     let early = rest.filter { condition in
       isOfEntry(condition, scan, path) && !path.conditions.contains { $0.isSame(as: condition) }

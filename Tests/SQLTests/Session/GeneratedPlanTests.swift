@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "id = (SELECT 7) OR owner = ANY (ARRAY(SELECT 3))", "8 IN (id, owner)",
+    "id = (SELECT 7) OR owner = ANY (ARRAY(SELECT 3))", "8 IN (id, owner)", "id IN (8, 20) OR owner = 4",
     "id = 9 OR id % 2 = 0 AND (id = 8 OR owner = 4)",
     (1...12).map { "owner BETWEEN \($0) AND \($0 + 1)" }.joined(separator: " OR "),
     (1...6).map { "owner = \($0) OR id = \($0)" }.joined(separator: " OR "),
@@ -41,6 +41,9 @@ import Testing
     let expected = session.lines("SELECT id FROM t WHERE (\(condition))::int = 1 ORDER BY id")
     #expect(expected.count > 2)
     #expect(session.lines("SELECT id FROM t WHERE \(condition) ORDER BY id") == expected)
+    _ = session.lines("CREATE SEQUENCE calls")
+    let count = session.lines("SELECT count(*) FROM t WHERE (\(condition)) AND nextval('calls') + kind > 0").last
+    #expect(session.lines("SELECT currval('calls')").last == count)
     let update = "UPDATE t SET owner = owner + 1 WHERE \(condition) RETURNING id"
     #expect(session.lines("WITH u AS (\(update)) SELECT id FROM u ORDER BY id") == expected)
   }
