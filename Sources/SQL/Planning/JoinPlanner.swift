@@ -36,8 +36,9 @@ final class JoinPlanner {
     }
     order.classes = cluster.classes.map(size)
     for (index, condition) in cluster.conditions.enumerated() {
-      // The two ends of an interval say more together than each alone.
-      let before = cluster.conditions[..<index].filter { $0.relations == condition.relations }.map(\.expression)
+      // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
+      let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
+      let before = nearby.filter { $0.relations == condition.relations }.map(\.expression)
       let known = planner.selectivity(together: before)
       let together = planner.selectivity(together: before + [condition.expression])
       order.conditions.append(
