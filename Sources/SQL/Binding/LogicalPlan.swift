@@ -65,6 +65,8 @@ package struct TableScan: Sendable {
   package var isMember = false
   /// What policies say of the rows: all must hold before anything else looks at one.
   package var guards: [TypedExpression] = []
+  /// Planned: the rows that are enough for what reads them.
+  var enough: FirstRows?
   package func slot(_ column: ColumnDescriptor) -> FrameSlot { base + column.place }
   var columnSlots: Range<FrameSlot> { base..<base + table.columns.count }
   /// Those that it writes.

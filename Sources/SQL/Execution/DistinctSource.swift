@@ -12,9 +12,8 @@ final class DistinctSource: EvaluatingSource {
   private let seen: RowSet
   private let values: ValueBuffer
   private let row: ValueBuffer
-  private let isSorted: Bool
-  private let orders: [KeyOrder]
-  private var hasLast = false
+  /// Where equal keys come together.
+  private let run: KeyRun?
   private var spill: PartitionedRows?
   private var parts: [(rows: PartitionedRows, place: Int)] = []
   /// The partition that is gone through; nil: the input.
@@ -26,10 +25,9 @@ final class DistinctSource: EvaluatingSource {
     _ state: ExecutionState, _ input: RowSource, _ keys: [TypedExpression], _ saved: [FrameSlot], isSorted: Bool
   ) throws(SQLError) {
     self.input = input
-    self.isSorted = isSorted
     self.saved = saved
-    self.keys = try compile(keys)
-    orders = keys.map { KeyOrder(SortKey($0)) }
+    self.keys = isSorted ? [] : try compile(keys)
+    run = isSorted ? try KeyRun(keys.map { SortKey($0) }) : nil
     seen = RowSet(keys.map(\.type), limitBytes: state.services.workMemoryBytes)
     values = ValueBuffer(keys.count)
     row = ValueBuffer(max(saved.count, 1))
@@ -38,7 +36,7 @@ final class DistinctSource: EvaluatingSource {
   override func open() throws(SQLError) {
     refresh()
     seen.removeAll()
-    hasLast = false
+    run?.reset()
     spill = nil
     parts = []
     reader = nil
@@ -60,27 +58,15 @@ final class DistinctSource: EvaluatingSource {
     repeat {
       while try advance() {
         arena.reset()
-        for index in keys.indices { values[index] = unsafe try keys[index].value(frame, &context) }
-        if try isSorted ? differs() : isNew() { return true }
+        if try isNew() { return true }
       }
     } while try nextPart()
     return false
   }
 
-  private func differs() throws(SQLError) -> Bool {
-    if hasLast, seen.store.count > 0,
-      orders.indices.allSatisfy({ orders[$0].compare(seen.store.value(0, $0), values[$0]) == 0 })
-    {
-      return false
-    }
-    seen.store.removeAll()
-    let row = seen.store.addRow()
-    for index in keys.indices { seen.store.set(row, index, values[index]) }
-    hasLast = true
-    return true
-  }
-
   private func isNew() throws(SQLError) -> Bool {
+    if let run { return unsafe try run.begins(frame, &context) }
+    for index in keys.indices { values[index] = unsafe try keys[index].value(frame, &context) }
     guard let spill else {
       let (_, isNew) = seen.insert(values)
       if isNew, seen.store.isCheckDue, seen.isOverLimit, level < PartitionedRows.mostLevels {
@@ -97,7 +83,7 @@ final class DistinctSource: EvaluatingSource {
   }
 
   private func nextPart() throws(SQLError) -> Bool {
-    if isSorted { return false }
+    if run != nil { return false }
     if state.isInstrumented { report.memory = max(report.memory, seen.store.usedBytes) }
     if let spill {
       try spill.finish()
@@ -122,7 +108,7 @@ final class DistinctSource: EvaluatingSource {
   }
 
   override var told: [String] {
-    guard !isSorted, report.memory > 0 else { return [] }
+    guard report.memory > 0 else { return [] }
     let memory = "Memory Usage: \(max(1, report.memory >> 10))kB"
     guard report.disk > 0 else { return ["Batches: 1  \(memory)"] }
     return ["Batches: \(report.batches + 1)  \(memory)  Disk Usage: \(report.disk >> 10)kB"]

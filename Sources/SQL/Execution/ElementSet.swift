@@ -1,7 +1,7 @@
 internal import Syntax
 internal import Values
 
-/// `x = ANY (array)` and `x <> ALL (array)` of an array that is the same for all rows: where many rows
+/// `x = ANY (array)`, `x <> ALL (array)` and `x IN ($1, $2, …)` of what is the same for all rows: where many rows
 /// ask, its elements are hashed, once in an execution.
 final class ElementSet: @unchecked Sendable {
   // Unchecked: it is called by the condition of one operator, which one thread at a time runs.
@@ -16,6 +16,8 @@ final class ElementSet: @unchecked Sendable {
   private var questions = 0
   private let order: ValueOrder
   private static let plainQuestions = 8
+  /// Shorter lists are as quickly compared. Each item of an array takes one of an expression's 65,535 registers.
+  private static let listLengths = 8...60_000
 
   private init(_ array: TypedExpression, of type: SQLType, _ order: ValueOrder) throws(SQLError) {
     self.order = order
@@ -27,14 +29,12 @@ final class ElementSet: @unchecked Sendable {
   static func condition(
     _ condition: TypedExpression, _ state: ExecutionState, round: Round? = nil
   ) throws(SQLError) -> CompiledExpression {
-    guard condition.contains({ if case .quantified = $0.node { true } else { false } }) else {
+    guard condition.contains({ membership($0) != nil }) else {
       return try CompiledExpression(try SteadyValue.keeping(in: condition, state, round: round), asCondition: true)
     }
     let hashed = try condition.rewritten { (part) throws(SQLError) in
-      guard case .quantified(let subject, let array, let comparison, let isAll) = part.node,
-        let element = array.type.element, KeyConditions.isCompatible(element, with: subject.type.id),
-        comparison.comparison(subject.type.id, element) == (isAll ? .notEqual : .equal),
-        let order = ValueOrder(subject.type.id), isSteady(array, state)
+      guard let (subject, array, isAll) = membership(part), let order = ValueOrder(subject.type.id),
+        isSteady(array, state)
       else { return part }
       let set = try ElementSet(array, of: subject.type, order)
       let function = ScalarFunction("any", [subject.type.id], returns: .bool, .stable, strict: false) {
@@ -44,6 +44,26 @@ final class ElementSet: @unchecked Sendable {
       return TypedExpression(.call(function, [subject]), .bool, at: part.position)
     }
     return try CompiledExpression(try SteadyValue.keeping(in: hashed, state, round: round), asCondition: true)
+  }
+
+  private static func membership(_ test: TypedExpression) -> (
+    subject: TypedExpression, array: TypedExpression, isNegated: Bool
+  )? {
+    switch test.node {
+    case .quantified(let subject, let array, let comparison, let isAll):
+      guard let element = array.type.element, KeyConditions.isCompatible(element, with: subject.type.id),
+        comparison.comparison(subject.type.id, element) == (isAll ? .notEqual : .equal)
+      else { return nil }
+      return (subject, array, isAll)
+    case .inList(let subject, let list, let comparison, let isNegated) where listLengths ~= list.count:
+      // Constants are a set already.
+      guard list.contains(where: { $0.constantValue == nil }), !subject.type.isArray,
+        list.allSatisfy({ $0.type.id == subject.type.id }),
+        comparison.comparison(subject.type.id, subject.type.id) == .equal, let type = SQLType.array(of: subject.type.id)
+      else { return nil }
+      return (subject, TypedExpression(.array(list), type), isNegated)
+    default: return nil
+    }
   }
 
   /// Whether it is made of nothing but constants, parameters, and subqueries that run once.

@@ -300,11 +300,12 @@ final class ExecutionState: EvaluationHost {
 
   /// Puts a clock and counters around a source.
   func instrument(_ source: RowSource, _ node: PlanNode) -> RowSource {
-    let wrapped = InstrumentedSource(self, source, node)
-    instruments.append(wrapped)
+    let wrapped = InstrumentedSource(self, source)
+    if instruments[node.identity] == nil { instruments[node.identity] = wrapped }
     return wrapped
   }
-  private(set) var instruments: [InstrumentedSource] = []
+  /// By the identities of their nodes.
+  private(set) var instruments: [Int: InstrumentedSource] = [:]
 
   // MARK: EvaluationHost
 

@@ -49,8 +49,9 @@ final class KeyBounds {
   @exclusivity(unchecked) private var end = ByteBuffer(capacity: 32)
   @exclusivity(unchecked) private var part = ByteBuffer(capacity: 0)
 
-  init(_ path: AccessPath, storage: ObjectID) throws(SQLError) {
-    prefix = KeySpace.prefix(storage)
+  /// - Parameter storage: nil where the columns are not the first of their keys.
+  init(_ path: AccessPath, storage: ObjectID?) throws(SQLError) {
+    prefix = storage.map { KeySpace.prefix($0) } ?? []
     columns = path.keyColumns
     var equal: [Equal] = []
     for bound in path.equal {

@@ -3,7 +3,6 @@ internal import Values
 /// What a MemoizeSource keeps. Keys must be identical, not just equal: rows may tell 1.0 from 1.00.
 final class MemoTable {
   private struct Entry {
-    let hash: UInt32
     /// Its row in `keys`.
     let key: Int
     var rows: Range<Int>
@@ -17,7 +16,8 @@ final class MemoTable {
   private var entries: [Entry] = []
   private var numbers = HashedNumbers()
   /// One whose rows are not read to their end is never found.
-  private var begun = Entry(hash: 0, key: 0, rows: 0..<0)
+  private var begun = Entry(key: 0, rows: 0..<0)
+  private var begunHash: UInt32 = 0
 
   init(_ plan: MemoizePlan, limitBytes: Int) {
     self.plan = plan
@@ -55,7 +55,8 @@ final class MemoTable {
   // MARK: Adding
 
   func begin(_ frame: Frame, _ hash: UInt32) {
-    begun = Entry(hash: hash, key: keys.count, rows: rows.count..<rows.count)
+    begunHash = hash
+    begun = Entry(key: keys.count, rows: rows.count..<rows.count)
     keys.append(frame, plan.keys)
   }
 
@@ -65,7 +66,7 @@ final class MemoTable {
   func finish() -> Int {
     begun.rows = begun.rows.lowerBound..<rows.count
     entries.append(begun)
-    numbers.append(begun.hash)
+    numbers.append(begunHash)
     return begun.rows.count
   }
 }

@@ -137,14 +137,17 @@ class TableSource: EvaluatingSource {
     return true
   }
 
-  /// Reads the row of a key; false if there is none, or the filter does not let it pass.
   @inline(__always)
-  final func fetch(_ key: Bytes) throws(SQLError) -> Bool {
+  final func row(under key: Bytes) throws(SQLError) -> Bytes? {
     let row = unsafe try sqlErrors { () throws(TransactionError) in
       unsafe try transaction.get(key.buffer, abridged: abridged.isOn)
     }
-    return unsafe try accept(fetched: row.map { unsafe Bytes($0) }, under: key)
+    return unsafe row.map { unsafe Bytes($0) }
   }
+
+  /// Reads the row of a key; false if there is none, or the filter does not let it pass.
+  @inline(__always)
+  final func fetch(_ key: Bytes) throws(SQLError) -> Bool { try accept(fetched: row(under: key), under: key) }
 
   /// The same where the row has been fetched.
   @inline(__always)
@@ -423,27 +426,11 @@ final class IndexScanSource: TableSource {
   private let entryFilter: CompiledExpression?
   /// Of the entries that it was last tried on.
   private var passedInARow = 0
-  /// Columns to take from the entry: the index's in order, then the primary key's; nil for those that nobody needs.
-  private let entryColumns: [(column: KeyColumn, slot: FrameSlot?)]
-  private let rowKeyColumns: [(column: KeyColumn, slot: FrameSlot?)]
+  private let entries: EntryDecoder
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
-    let wanted =
-      plan.entryFilter.map { Set($0.columnsUsed.map { $0 - plan.scan.base }) }
-      ?? Set(plan.filterPlaces + plan.otherPlaces)
     entryFilter = try plan.entryFilter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
-    var taken: Set<Int> = []
-    func columns(_ keys: [IndexKey]) -> [(column: KeyColumn, slot: FrameSlot?)] {
-      keys.map { key in
-        let column = KeyColumn(key.type, descending: key.descending, nullsFirst: key.nullsFirst)
-        guard let number = key.column, wanted.contains(number - 1), column.isComparable,
-          taken.insert(number - 1).inserted
-        else { return (column, nil) }
-        return (column, plan.scan.base + number - 1)
-      }
-    }
-    entryColumns = columns(plan.path.index?.keys ?? [])
-    rowKeyColumns = columns(plan.scan.table.primaryIndex?.keys ?? [])
+    entries = EntryDecoder(plan)
     try super.init(state, plan, transaction: transaction)
   }
 
@@ -482,13 +469,13 @@ final class IndexScanSource: TableSource {
         let key = unsafe Bytes(rows.key(place))
         let entry = unsafe Bytes(rows.value(place))
         if let entryFilter {
-          try decode(key, entry)
+          try entries.decode(key, entry, into: frame, arena)
           passedInARow = unsafe try entryFilter.holds(frame, &context) ? passedInARow &+ 1 : 0
           guard passedInARow > 0 else { continue }
         }
         if isSkipping { return true }
         if plan.path.isIndexOnly {
-          try decode(key, entry)
+          try entries.decode(key, entry, into: frame, arena)
           if let filter, unsafe !(try filter.holds(frame, &context)) { continue }
           return true
         }
@@ -546,21 +533,6 @@ final class IndexScanSource: TableSource {
       try cursor.nextRows(into: rows, withKeys: true)
     }
     return unsafe rowCount > 0
-  }
-
-  private func decode(_ key: Bytes, _ entry: Bytes) throws(SQLError) {
-    var offset = KeySpace.prefixLength
-    for (column, slot) in entryColumns {
-      let value = try KeyCodec.decode(key, &offset, column, arena)
-      if let slot { frame[slot] = value }
-    }
-    guard rowKeyColumns.contains(where: { $0.slot != nil }) else { return }
-    let row = try IndexEntry.rowKeyPart(entry, key: key)
-    offset = 0
-    for (column, slot) in rowKeyColumns {
-      let value = try KeyCodec.decode(row, &offset, column, arena)
-      if let slot { frame[slot] = value }
-    }
   }
 
   private func pause() {

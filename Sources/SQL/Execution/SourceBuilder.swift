@@ -28,6 +28,9 @@ struct SourceBuilder {
       }
       if plan.path.isKeyList { return unsafe try KeyListSource(state, plan, transaction: state.transaction) }
       if plan.path.isPoint { return unsafe try PointSource(state, plan, transaction: state.transaction) }
+      if let skips = plan.path.skips {
+        return unsafe try SkipScanSource(state, plan, skips, transaction: state.transaction)
+      }
       if plan.path.nearest != nil { return unsafe try NearestSource(state, plan, transaction: state.transaction) }
       if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
       if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }
@@ -95,11 +98,9 @@ final class InstrumentedSource: RowSource {
   /// To the first row, summed over the loops.
   private(set) var firstNanoseconds: Int64 = 0
   private var isFirst = true
-  private let node: PlanNode
 
-  init(_ state: ExecutionState, _ inner: RowSource, _ node: PlanNode) {
+  init(_ state: ExecutionState, _ inner: RowSource) {
     self.inner = inner
-    self.node = node
     super.init(state)
   }
   override func open() throws(SQLError) {
@@ -132,5 +133,4 @@ final class InstrumentedSource: RowSource {
   override var told: [String] { inner.told }
 
   /// Whether this measures `other`: operators of one kind over the same slots are the same place of the plan.
-  func describes(_ other: PlanNode) -> Bool { node.identity == other.identity }
 }

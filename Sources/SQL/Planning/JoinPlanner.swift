@@ -278,7 +278,8 @@ final class JoinPlanner {
     where known.needed == own && known.conditions.elementsEqual(conditions, by: { $0.isSame(as: $1) }) {
       return known.node
     }
-    let node = makeLookup(relation, by: conditions, needed: needed)
+    func make() -> PlanNode? { makeLookup(relation, by: conditions, needed: needed) }
+    let node = !leaf.isLateral && conditions.contains { $0.equated != nil } ? planner.withFewSeeks(make) : make()
     made[relation].append((conditions, own, node))
     return node
   }
@@ -321,7 +322,7 @@ final class JoinPlanner {
   private func makeReversed(_ relation: Int, _ waiting: Int, needed: SlotSet) -> PlanNode? {
     let (own, leaf) = (cluster.leaves[relation], cluster.leaves[waiting])
     guard order.relations[waiting].requires == bit(relation), distinctKeys(leaf, own.slots) != nil else { return nil }
-    return planner.lookup(own.plan, needed: needed, filters: own.filters + leaf.on)
+    return planner.withFewSeeks { planner.lookup(own.plan, needed: needed, filters: own.filters + leaf.on) }
   }
 
   /// What a semi join compares of its right side, if it does nothing but compare: different keys find different rows.

@@ -1,3 +1,4 @@
+internal import Syntax
 internal import Values
 
 // What conditions say of the columns of a key.
@@ -123,11 +124,20 @@ enum KeyConditions {
         else { break }
         found.append(
           KeyCondition(kind: list.count == 1 ? .equal(first) : .anyOf(list), subject: subject, conjunct: index))
-      case .quantified(let subject, let array, let function, false):
-        guard let element = array.type.element, function.comparison(subject.type.id, element) == .equal,
-          isSubject(subject), isValue(array), isCompatible(element, with: subject.type.id)
+      case .quantified(let subject, let array, let function, let isAll):
+        // ALL of no elements is true even of null.
+        guard let element = array.type.element, let comparison = function.comparison(subject.type.id, element),
+          isSubject(subject), isValue(array), isCompatible(element, with: subject.type.id),
+          !isAll || array.elementCount ?? 0 > 0
         else { break }
-        found.append(KeyCondition(kind: .anyElement(array), subject: subject, conjunct: index))
+        if comparison == .equal, !isAll {
+          found.append(KeyCondition(kind: .anyElement(array), subject: subject, conjunct: index))
+        } else if let isLower = comparison.isLowerBound, let end = extreme(of: array, isGreatest: isLower == isAll) {
+          let bound = RangeBound(expression: end, inclusive: true)
+          found.append(
+            KeyCondition(
+              kind: isLower ? .lower(bound) : .upper(bound), subject: subject, conjunct: index, isExact: false))
+        }
       case .column where isSubject(conjunct):
         found.append(KeyCondition(kind: .equal(.bool(true)), subject: conjunct, conjunct: index))
       case .not(let subject) where subject.isColumn && isSubject(subject):
@@ -191,6 +201,22 @@ enum KeyConditions {
       }
     }
     return found
+  }
+
+  /// The least or greatest element of an array that is not null.
+  private static func extreme(of array: TypedExpression, isGreatest: Bool) -> TypedExpression? {
+    guard let element = array.type.element, let order = ValueOrder(element) else { return nil }
+    let function = ScalarFunction(isGreatest ? "greatest" : "least", [array.type.id], returns: element) {
+      (a, _) throws(SQLError) in
+      let view = try ArrayView(a[0].bytes)
+      var found = Value.null
+      for index in 0..<view.count {
+        let next = try view.value(index)
+        if !next.isNull, found.isNull || (order.compare(next, found) > 0) == isGreatest { found = next }
+      }
+      return found
+    }
+    return TypedExpression(.call(function, [array]), SQLType(element))
   }
 
   /// The bounds of a comparison with a value of another type.

@@ -94,6 +94,7 @@ package struct AccessPath: Sendable {
   package var overlapped: TypedExpression?
   /// The rows' `ctid`, in the place of all other conditions.
   package var identities: KeyBound?
+  package var skips: Skips?
   package var reverse = false
   /// Everything that is needed is in the index's key.
   package var isIndexOnly = false
@@ -106,7 +107,27 @@ package struct AccessPath: Sendable {
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
     !equal.isEmpty || lower != nil || upper != nil || skipsNulls || !items.isEmpty || overlapped != nil
-      || identities != nil
+      || identities != nil || skips != nil
+  }
+}
+
+/// What a scan seeks past within its bounds: see Planner+Skips.swift.
+package final class Skips: Sendable {
+  /// Of the rows that pass and are equal in the first `columns` of the key, `count` are given.
+  struct Firsts {
+    var columns: Int
+    var count: Int
+    /// Those whose next column is null count apart.
+    var ignoresNulls: Bool
+  }
+
+  /// The bounds of what follows the first `columns` of the key.
+  let later: (columns: Int, path: AccessPath)?
+  let firsts: Firsts?
+
+  init(later: (columns: Int, path: AccessPath)?, firsts: Firsts?) {
+    self.later = later
+    self.firsts = firsts
   }
 }
 

@@ -12,7 +12,7 @@ struct PlanPrinter {
   private let verbose: Bool
   var timing = true
   /// The counters of EXPLAIN ANALYZE, in the order in which operators were made: inputs before what reads them.
-  var instruments: [InstrumentedSource] = []
+  var instruments: [Int: InstrumentedSource] = [:]
   private var output: [String] = []
   /// What the lines say, for EXPLAIN (FORMAT JSON).
   var records: [PlanRecord] = []
@@ -68,11 +68,11 @@ struct PlanPrinter {
       output.append("  \(heading!)")
       // A subquery gets its operators when it is first asked.
       isUnreached = !instruments.isEmpty
-      subquery.plan.visit { if instrument($0) != nil { isUnreached = false } }
+      subquery.plan.visit { if instruments[$0.identity] != nil { isUnreached = false } }
       emit(subquery.plan, 2, "->  ")
       isUnreached = false
       // Whether it comes to that, only running tells.
-      guard let keys = subquery.keys, instrument(keys.plan) != nil else { continue }
+      guard let keys = subquery.keys, instruments[keys.plan.identity] != nil else { continue }
       heading = "hashed SubPlan \(index + 1)"
       output.append("  \(heading!)")
       emit(keys.plan, 2, "->  ")
@@ -185,7 +185,7 @@ struct PlanPrinter {
       emit(input, depth, arrow)
       return
     }
-    let measured = instrument(node)
+    let measured = instruments[node.identity]
     line(depth, arrow, title(node), node, measured)
     details(node, depth)
     if let measured {
@@ -198,10 +198,6 @@ struct PlanPrinter {
       for input in inputs { input.visit { nameMember($0) } }
     }
     for input in inputs { emit(input, depth + 1, "->  ") }
-  }
-
-  private func instrument(_ node: PlanNode) -> InstrumentedSource? {
-    instruments.first { $0.describes(node) }
   }
 
   private func title(_ node: PlanNode) -> String {
@@ -265,6 +261,15 @@ struct PlanPrinter {
     }
   }
 
+  private func text(of skips: Skips, _ plan: ScanPlan) -> String {
+    let table = plan.scan.table
+    let keys = (plan.path.index?.keys ?? []) + (table.primaryIndex?.keys ?? [])
+    let names = keys.prefix(skips.firsts?.columns ?? skips.later?.columns ?? 0).map { key in
+      key.column.map { table.column($0).name } ?? "expression"
+    }
+    return (skips.firsts.map { "first \($0.count) of" } ?? "for") + " each (\(names.joined(separator: ", ")))"
+  }
+
   private mutating func details(_ node: PlanNode, _ depth: Int) {
     var printer = ExpressionPrinter(binder, computed)
     switch node.kind {
@@ -273,6 +278,7 @@ struct PlanPrinter {
       if let condition = TypedExpression.conjunction(plan.path.conditions) {
         detail(depth, plan.path.identities == nil ? "Index Cond" : "TID Cond", printer.condition(condition))
       }
+      if let skips = plan.path.skips { detail(depth, "Skip", text(of: skips, plan)) }
       if plan.path.fetchesLongColumns {
         detail(depth, "Long Columns", plan.otherPlaces.map { plan.scan.table.columns[$0].name }.joined(separator: ", "))
       }

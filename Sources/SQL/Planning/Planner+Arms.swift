@@ -30,7 +30,7 @@ extension Planner {
   }
 
   /// Whether a condition may be computed again for the same row. A subquery that reads nothing around it runs once anyway.
-  private func mayRepeat(_ condition: TypedExpression) -> Bool {
+  func mayRepeat(_ condition: TypedExpression) -> Bool {
     !condition.callsVolatile
       && !condition.contains { part in
         guard case .subplan(let id, _) = part.node else { return false }

@@ -73,6 +73,9 @@ extension Planner {
       let all = min(1, one * Double(list.count))
       return negated ? 1 - all : all
     case .isTruth(let part, .isTrue, let negated): return negated ? 1 - selectivity(part) : selectivity(part)
+    case .quantified(_, _, let function, _)
+    where function.symbol.flatMap(Intrinsic.Comparison.init(symbol:))?.isLowerBound != nil:
+      return 0.33
     case .quantified(let subject, let array, _, false):
       // An array that is not known yet is a short list.
       let count = Double(elementCount(array) ?? 10)

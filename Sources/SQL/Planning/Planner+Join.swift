@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -176,16 +177,28 @@ extension Planner {
   private func hasOnePartner(_ leaf: JoinLeaf) -> Bool {
     guard !leaf.on.contains(where: \.callsVolatile) else { return false }
     let known = KeyConditions.find(leaf.on.map(\.withoutRelabelledOperands), own: leaf.slots) { self.slots($0) }
-    if let keys = leaf.plan.groupKeys, leaf.plan.isRepeatable {
-      return keys.allSatisfy { key in known.contains { $0.bound?.isSingle == true && $0.subject.columnSlot == key } }
-    }
-    guard let scan = leaf.plan.scannedTable, scan.asOf == nil, scan.isOnly || !binder.catalog.hasMembers(scan.table)
-    else { return false }
-    return scan.table.indexes.contains { index in
-      index.refusesDuplicates && index.predicate == nil
-        && index.keys.allSatisfy { key in
-          known.contains { $0.bound?.isSingle == true && isSubject($0.subject, key, scan) }
-        }
+    return areUnique(known.filter { $0.bound?.isSingle == true }.map(\.subject), in: leaf.plan)
+      && (leaf.plan.scannedTable != nil || leaf.plan.isRepeatable)
+  }
+
+  /// Whether no two rows are equal in all of `known`.
+  private func areUnique(_ known: [TypedExpression], in rows: LogicalPlan) -> Bool {
+    guard !StackGuard.isLow else { return false }
+    switch rows {
+    case .filter(let input, _), .sort(let input, _): return areUnique(known, in: input)
+    case .project(let input, let items):
+      let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
+      return areUnique(known.map { $0.columnSlot.flatMap { own[$0] } ?? $0 }, in: input)
+    case .common(let id, let slots, _): return inlined(id, slots).map { areUnique(known, in: $0) } ?? false
+    case .aggregate(let node) where node.sets.count == 1:
+      return node.keys.allSatisfy { key in known.contains { $0.columnSlot == key.slot } }
+    case .distinct(_, let keys): return keys.allSatisfy { key in known.contains { $0.isSame(as: key) } }
+    case .scan(let scan) where scan.asOf == nil && (scan.isOnly || !binder.catalog.hasMembers(scan.table)):
+      return scan.table.indexes.contains { index in
+        index.refusesDuplicates && index.predicate == nil
+          && index.keys.allSatisfy { key in known.contains { isSubject($0, key, scan) } }
+      }
+    default: return false
     }
   }
 
@@ -332,16 +345,5 @@ extension Planner {
     }
     let sides = merged.map { TypedExpression(.call(function, [$0, operands[1]]), filter.type) }
     return isJoinedBy ? (sides[0], sides[1]) : nil
-  }
-}
-
-extension LogicalPlan {
-  /// Where its rows are groups: the slots in which no two are equal.
-  fileprivate var groupKeys: [FrameSlot]? {
-    switch self {
-    case .aggregate(let node) where node.sets.count == 1: node.keys.map(\.slot)
-    case .filter(let input, _), .project(let input, _): input.groupKeys
-    default: nil
-    }
   }
 }

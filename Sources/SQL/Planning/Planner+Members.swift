@@ -95,11 +95,12 @@ extension Planner {
     let translated = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
     if scan.guards.contains(where: \.hasSubplan) {
       // What a policy's subquery reads of the row is in the named table's slots.
-      own.guards = []
+      (own.guards, own.enough) = ([], nil)
       let all = needed.union(slots(scan.guards + filters))
       return filtered(filtered(plan(.project(.scan(own), items), needed: all), scan.guards), filters)
     }
     own.guards = scan.guards.map { substitute($0, translated) }
+    own.enough = scan.enough.map { renamed($0, translated) }
     let order = wanted.map { key -> SortKey in
       var key = key
       key.expression = substitute(key.expression, translated)

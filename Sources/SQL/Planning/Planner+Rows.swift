@@ -47,7 +47,13 @@ extension Planner {
     }
     var inner = needed
     if let ties { inner.formUnion(slots(ties.map(\.expression))) }
-    var child = plan(input, needed: inner, limit: expected)
+    var enough: FirstRows?
+    if case .sort = input, ties == nil, count?.constantValue != nil, offset == nil || offset?.constantValue != nil,
+      count?.constantValue != .null, let expected, 1...1e6 ~= expected
+    {
+      enough = FirstRows(groups: [], count: Int(expected))
+    }
+    var child = plan(telling(input, enough, filters: []), needed: inner, limit: expected)
     // Of a sort only the first rows are wanted. One that goes group by group may have them before it has read all.
     if ties == nil, let count, case .sort(let below, let keys, let saved, let presorted) = child.kind,
       case let rows = max(below.rows, 2), Self.suitsHeap(expected ?? 0, of: rows),
@@ -81,7 +87,7 @@ extension Planner {
       case .sort(let below, _) = input, let table = below.scannedTable,
       (table.keySlot ?? table.possibleKeySlot).map(needed.contains) != true,
       case let entries = plan(input, needed: [], limit: limit), case .scan(let found) = entries.kind,
-      found.path.isIndexOnly, found.filter == nil, found.scan.base == table.base
+      found.path.isIndexOnly, found.path.skips == nil, found.filter == nil, found.scan.base == table.base
     else { return nil }
     var path = found.path
     path.isIndexOnly = false
@@ -104,14 +110,22 @@ extension Planner {
     // Aggregates that nobody reads are not computed.
     let used = needed.union(slots(filters))
     node.aggregates = aggregate.aggregates.filter { used.contains($0.slot) }
-    let keySlots = SlotSet(node.keys.filter { $0.expression.columnSlot == $0.slot }.map(\.slot))
+    let keySlots = SlotSet(
+      node.keys.filter { $0.expression.columnSlot == $0.slot || isMovable($0.expression) }.map(\.slot))
+    let computed = Dictionary(
+      node.keys.filter { $0.expression.columnSlot != $0.slot }.map { ($0.slot, $0.expression) },
+      uniquingKeysWith: { a, _ in a })
     let canPush = node.sets.count == 1 && !node.keys.isEmpty
-    let input = node.input.slots
+    let input = SlotSet(node.keys.map(\.slot)).union(node.input.slots)
     let own = SlotSet(node.aggregates.map(\.slot) + node.groupings.map(\.slot))
-    let (below, above) = split(filters) { used in
-      canPush && used.isDisjoint(with: own)
-        && used.intersection(SlotSet(aggregate.keys.map(\.slot)).union(input)).isSubset(of: keySlots) && !used.isEmpty
-    }
+    let (ofKeys, above) = split(
+      filters,
+      acrossRows: { filter in
+        let used = slots(filter)
+        return canPush && used.isDisjoint(with: own) && used.intersection(input).isSubset(of: keySlots) && !used.isEmpty
+          && canReplace(computed, in: filter)
+      })
+    let below = ofKeys.map { substitute($0, computed) }
     var inner = slots(node.keys.map(\.expression))
     for item in node.aggregates {
       inner.formUnion(slots(TypedExpression(.aggregate(item.call), .void).children))
@@ -123,7 +137,8 @@ extension Planner {
       return SortKey(key.expression, descending: want.descending, nullsFirst: want.nullsFirst)
     }
     let child = grouped(
-      node.input, node.sets.count == 1 ? node.keys.map(\.expression) : [], needed: inner.union(slots(below)),
+      telling(node.input, FirstRows(node), filters: below), node.sets.count == 1 ? node.keys.map(\.expression) : [],
+      needed: inner.union(slots(below)),
       filters: below, wanted: order, limit: above.isEmpty ? limit : nil)
     for index in node.aggregates.indices {
       let arguments = node.aggregates[index].call.arguments
@@ -248,24 +263,27 @@ extension Planner {
     guard !own.isEmpty else {
       return plan(window.input, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
-    let partition = SlotSet(window.partition.compactMap(\.columnSlot))
-    let (below, above) = split(filters) { used in
-      used.isDisjoint(with: own) && used.intersection(window.input.slots).isSubset(of: partition)
-        && !partition.isEmpty
-    }
+    let (below, above) = split(
+      filters,
+      acrossRows: { filter in
+        !window.partition.isEmpty && reads(filter, only: window.partition, of: window.input.slots.union(own))
+      })
     var inner = needed.union(slots(above)).subtracting(own)
     inner.formUnion(slots(window.partition))
     inner.formUnion(slots(window.order.map(\.expression)))
     for item in window.items { inner.formUnion(slots(TypedExpression(.window(item.call), .void).children)) }
     let keys = window.partition.map { SortKey($0) } + window.order
     var child: PlanNode
-    if let last = lastNumber(of: window, above) {
+    let last = lastNumber(of: window, above)
+    if let last, window.partition.isEmpty {
       let input = keys.isEmpty ? window.input : .sort(window.input, keys)
       child = self.limit(input, .constant(.int(last), .int8), nil, nil, needed: inner)
     } else {
       if limit != nil, above.isEmpty, Planner.satisfies(keys, wanted) { node.lookahead = window.rowsAhead }
+      let enough = last.map { FirstRows(groups: window.partition, order: window.order, count: Int($0)) }
       child = plan(
-        window.input, needed: inner, filters: below, wanted: keys, limit: node.lookahead == nil ? nil : limit)
+        telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,
+        limit: node.lookahead == nil ? nil : limit)
     }
     let saved = window.input.slots.intersection(inner)
     if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
@@ -276,6 +294,15 @@ extension Planner {
       PlanNode(
         .window(node, child, saved: saved.sorted()), rows: child.rows, startup: child.startup, cost: cost,
         order: child.order), above)
+  }
+
+  /// Whether a condition reads the slots of `rows` only within `keys`, so that rows with the same keys pass or fail together.
+  private func reads(_ condition: TypedExpression, only keys: [TypedExpression], of rows: SlotSet) -> Bool {
+    let computed = keys.filter { !$0.isColumn }
+    let rest = condition.rewritten { part in
+      computed.contains { $0.isSame(as: part) } ? .constant(.null, part.type) : part
+    }
+    return slots(rest).intersection(rows).isSubset(of: SlotSet(keys.compactMap(\.columnSlot)))
   }
 
   /// One node for a window that is written twice, so that its rows are kept once.
@@ -292,7 +319,7 @@ extension Planner {
 
   /// `row_number() OVER (ORDER BY …) <= 10` is a limit: the number of the last row that the filters may let through.
   private func lastNumber(of window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
-    guard window.partition.isEmpty, window.onlyCounts else { return nil }
+    guard window.onlyCounts else { return nil }
     let numbers = SlotSet(window.items.filter { $0.counting == .rowNumber }.map(\.slot))
     let ends = KeyConditions.find(filters, own: numbers) { self.slots($0) }.compactMap { condition -> Int64? in
       guard condition.subject.isColumn, case .int(let last)? = condition.end(isLower: false)?.constantValue else {
@@ -307,12 +334,12 @@ extension Planner {
     _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
-    let keySlots = SlotSet(keys.compactMap(\.columnSlot))
     let inputSlots = input.slots
-    let (below, above) = split(filters) { $0.intersection(inputSlots).isSubset(of: keySlots) }
+    let (below, above) = split(filters, acrossRows: { reads($0, only: keys, of: inputSlots) })
     let inner = needed.union(slots(keys)).union(slots(above))
     let child = grouped(
-      input, keys, needed: inner, filters: below, wanted: wanted, limit: above.isEmpty ? limit : nil)
+      telling(input, FirstRows(groups: keys), filters: below), keys, needed: inner, filters: below, wanted: wanted,
+      limit: above.isEmpty ? limit : nil)
     let isSorted = isGrouped(child.order, keys.map { SortKey($0) })
     let rows = groups(keys, of: child.rows)
     return filtered(
@@ -331,7 +358,7 @@ extension Planner {
       let maps = parts.map { Dictionary(zip(operation.slots, $0.columns), uniquingKeysWith: { a, _ in a }) }
       var (below, above) = ([TypedExpression](), [TypedExpression]())
       for filter in filters {
-        if isMovable, maps.allSatisfy({ canReplace($0, in: filter) }) {
+        if isMovable, operation.all || mayRepeat(filter), maps.allSatisfy({ canReplace($0, in: filter) }) {
           below.append(filter)
         } else {
           above.append(filter)

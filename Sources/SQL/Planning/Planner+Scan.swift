@@ -66,6 +66,8 @@ extension Planner {
         best = (place, reverse, order, weight)
       }
     }
+    let request = ScanRequest(scan: scan, conditions: conditions, keys: keys, needed: needed, rows: resulting)
+    if let skipping = skipScan(request, wanted: wanted, toBeat: best!.weight) { return skipping }
     var chosen = paths.remove(at: best!.place)
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
     chosen.path.reverse = best!.reverse
@@ -150,8 +152,7 @@ extension Planner {
       path.isPoint = path.equal.allSatisfy(\.isSingle)
       path.isKeyList = index == nil && !path.isPoint
     }
-    var rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
-    rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
+    let rest = remaining(conditions, used: used, predicate: predicate)
     let filter = TypedExpression.conjunction(rest)
     if let index {
       path.isIndexOnly = scan.keySlot == nil && isCovered(needed, filter, index, scan)
@@ -159,8 +160,7 @@ extension Planner {
     var fraction = 0.0
     if !path.isPoint {
       let bounded = indexKeys.prefix(path.equal.count + (path.lower == nil && path.upper == nil ? 0 : 1))
-      let own = path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }
-      fraction = self.fraction(predicate + own.map { part(of: $0, on: bounded, scan) }, of: scan)
+      fraction = self.fraction(of: path, on: bounded, predicate, scan)
     }
     // A long OR counts as several tests.
     let tests = rest.reduce(rest.count) { if case .or(let arms) = $1.node { $0 + arms.count / 8 } else { $0 } }
@@ -186,6 +186,21 @@ extension Planner {
     let total = rows(table)
     let usual = total < 100 ? min(fraction, path.equal.isEmpty ? 0.33 : 0.005) : fraction
     return (path, filter, cost(total, fraction), cost(max(total, Cost.leastRows), usual))
+  }
+
+  /// The conditions that neither bounds nor the predicate of an index say all of.
+  func remaining(_ conditions: [TypedExpression], used: [Int], predicate: [TypedExpression]) -> [TypedExpression] {
+    var rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
+    rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
+    return rest
+  }
+
+  /// The fraction of a table's rows that lie within a path's bounds.
+  func fraction(of path: AccessPath, on keys: ArraySlice<IndexKey>, _ predicate: [TypedExpression], _ scan: TableScan)
+    -> Double
+  {
+    let own = path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }
+    return fraction(predicate + own.map { part(of: $0, on: keys, scan) }, of: scan)
   }
 
   /// What an OR says of some keys: for `(a, b) IN (…)` an index on a gives the rows with any b.
@@ -288,7 +303,7 @@ extension Planner {
   }
 
   /// Whether an index's entry, which has its own columns and the row's key, is enough for what is `needed` and for a condition.
-  private func isCovered(
+  func isCovered(
     _ needed: SlotSet, _ condition: TypedExpression?, _ index: IndexDescriptor, _ scan: TableScan
   ) -> Bool {
     var inexact: SlotSet = []

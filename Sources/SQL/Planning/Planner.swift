@@ -49,6 +49,8 @@ final class Planner {
   var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
+  /// A skip scan takes fewer.
+  var mostSeeks = Double.infinity
   /// The common tables that are planned, and how many are being so, one for the other.
   var commonTables: [Int: PlannedCommonTable] = [:]
   var commonDepth = 0
@@ -300,7 +302,7 @@ final class Planner {
       return project(input, items, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .projectSet(let input, let function):
       let own = SlotSet(function.slots)
-      let (below, above) = split(filters) { $0.isDisjoint(with: own) }
+      let (below, above) = split(filters, acrossRows: { slots($0).isDisjoint(with: own) })
       let order = Array(wanted.prefix { slots($0.expression).isDisjoint(with: own) })
       let child = plan(
         input, needed: needed.union(slots(function.expressions)).union(slots(above)), filters: below, wanted: order,
@@ -359,6 +361,17 @@ final class Planner {
     var below: [TypedExpression] = []
     var above: [TypedExpression] = []
     for filter in filters { if isBelow(slots(filter)) { below.append(filter) } else { above.append(filter) } }
+    return (below, above)
+  }
+
+  /// The same around an operator that drops, multiplies or compares rows. `random() < 0.1` is asked of those that come out.
+  func split(_ filters: [TypedExpression], acrossRows isBelow: (TypedExpression) -> Bool) -> (
+    below: [TypedExpression], above: [TypedExpression]
+  ) {
+    var (below, above) = ([TypedExpression](), [TypedExpression]())
+    for filter in filters {
+      if isBelow(filter), mayRepeat(filter) { below.append(filter) } else { above.append(filter) }
+    }
     return (below, above)
   }
 
@@ -457,7 +470,7 @@ final class Planner {
   }
 
   /// Whether computing the expression elsewhere, or twice, changes nothing.
-  private func isMovable(_ expression: TypedExpression) -> Bool {
+  func isMovable(_ expression: TypedExpression) -> Bool {
     !expression.callsVolatile && !expression.hasSubplan
   }
 }

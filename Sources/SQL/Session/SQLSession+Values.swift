@@ -125,7 +125,7 @@ extension PlannedStatement {
         case .scan(let plan):
           let path = plan.path
           hasher.combine([plan.scan.base, path.equal.count, path.items.count, plan.filter?.conjuncts.count ?? 0])
-          hasher.combine([path.lower == nil, path.upper == nil, path.reverse])
+          hasher.combine([path.lower == nil, path.upper == nil, path.reverse, path.skips == nil])
           hasher.combine(path.index?.storage ?? plan.scan.table.storage)
         case .hashJoin: hasher.combine(1)
         case .sort, .topN: hasher.combine(2)
