@@ -124,3 +124,28 @@ SELECT sum(n) FROM tariff, LATERAL (
 
 -- 32 the visits of the last thirty days, for each visit
 SELECT sum(n) FROM (SELECT count(*) OVER (ORDER BY made RANGE interval '30 days' PRECEDING) n FROM visit) x;
+
+-- 33 a day's visits, by the second column of an index
+SELECT sum((SELECT count(*) FROM visit WHERE made >= lower(during) AND made < upper(during))) FROM tariff WHERE id < 20;
+
+-- 34 the last visit of each shop
+SELECT DISTINCT ON (shop) shop, id, code FROM visit ORDER BY shop, made DESC;
+
+-- 35 the first and last time of each shop
+SELECT shop, min(made), max(made) FROM visit GROUP BY shop ORDER BY shop;
+
+-- 36 the newest visits of some shops
+SELECT id, code FROM visit WHERE shop IN (1, 2, 3, 4, 5) ORDER BY made DESC LIMIT 10;
+
+-- 37 visits of the same shop within an hour
+SELECT count(*) FROM visit a JOIN visit b ON b.shop = a.shop AND b.made > a.made AND b.made < a.made + interval '1 hour'
+WHERE a.id < 20000;
+
+-- 38 the visits after which a shop had none
+SELECT count(*) FROM visit a WHERE NOT EXISTS (SELECT FROM visit b WHERE b.shop = a.shop AND b.id > a.id);
+
+-- 39 visits by brackets of what was spent
+SELECT count(*) FROM visit JOIN tariff t ON spent >= t.id * 7 AND spent < t.id * 7 + 7 WHERE visit.id < 10000;
+
+-- 40 NOT IN of pairs, of which one has a null
+SELECT count(*) FROM visit WHERE (shop, guest) NOT IN (SELECT shop, nullif(guest, 7919) FROM visit WHERE id < 5000);

@@ -6,6 +6,8 @@ internal import Values
 // The table is open addressing over chains: `heads[hash & mask]` is the first kept row of a bucket plus one, `following[row]`
 // the next. Kept rows hold their keys first, then the saved slots. A key with a null is kept only where a full join needs it.
 //
+// Where chains are long and the condition has inequalities, rows are searched by those instead (BandSearch.swift).
+//
 // When the kept rows need more than work_mem, both sides are set aside in partitions by a hash of their keys, and joined
 // partition by partition (PartitionedRows.swift: the Grace hash join). A partition that is still too large is partitioned
 // again. One whose rows are all of one hash cannot be: it is joined in pieces, each with a pass over the other side's rows;
@@ -38,6 +40,11 @@ final class HashJoinSource: EvaluatingSource {
   private var isDone = false
   private var spill: JoinSpill?
   private var report: String?
+  private let band: BandSearch?
+  /// Whether the band gives the kept rows for the row at hand, and not its chain.
+  private var isSearching = false
+  private var failedPairs = 0
+  private var searches = 0
 
   init(
     _ state: ExecutionState, _ kind: JoinKind, _ probe: RowSource, _ build: RowSource, _ keys: [HashKey],
@@ -55,6 +62,9 @@ final class HashJoinSource: EvaluatingSource {
     self.probeSlots = probeSlots
     store = RowStore(width: keys.count + buildSlots.count, limitBytes: state.services.workMemoryBytes)
     probeValues = ValueBuffer(keys.count)
+    band = try Band(condition, kept: buildSlots).map { (band) throws(SQLError) in
+      try BandSearch(band, limitBytes: state.services.workMemoryBytes)
+    }
     super.init(state)
   }
 
@@ -132,6 +142,7 @@ final class HashJoinSource: EvaluatingSource {
   }
 
   private func makeTable() throws(SQLError) {
+    band?.forget()
     var size = 16
     while size < store.count * 2 { size *= 2 }
     var heads = [Int32](repeating: 0, count: size)
@@ -185,6 +196,35 @@ final class HashJoinSource: EvaluatingSource {
     return true
   }
 
+  // MARK: Inequalities
+
+  private func search(_ band: BandSearch) throws(SQLError) {
+    if band.isDue(failed: failedPairs, keptRows: store.count) { try make(band) }
+    failedPairs = 0
+    isSearching = unsafe band.begin(hash: probeHash, frame, &context)
+    guard isSearching else { return }
+    searches += 1
+    current = nextInBand()
+  }
+
+  private func make(_ band: BandSearch) throws(SQLError) {
+    // The keys of the row at hand may lie in the join's own arena.
+    var context = unsafe context
+    let arena = Arena(initialBytes: 256)
+    defer { withExtendedLifetime(arena) {} }
+    context.arena = arena
+    for row in 0..<store.count {
+      try tick()
+      arena.reset()
+      store.load(row, frame, buildSlots, from: orders.count)
+      guard unsafe band.add(row, hash: hashes[row], frame, &context) else { return }
+    }
+    try band.finish()
+  }
+
+  @inline(never)
+  private func nextInBand() -> Int32 { Int32((band?.next() ?? -1) + 1) }
+
   // MARK: Joining
 
   override func next() throws(SQLError) -> Bool {
@@ -210,6 +250,7 @@ final class HashJoinSource: EvaluatingSource {
           }
           continue
         }
+        if let band, current != 0 { try search(band) }
       }
       if try nextMatch() { return true }
       hasProbe = false
@@ -227,12 +268,15 @@ final class HashJoinSource: EvaluatingSource {
     while current != 0 {
       try tick()
       let row = Int(current) - 1
-      current = following[row]
+      current = isSearching ? nextInBand() : following[row]
       guard unsafe hashes[row] == probeHash, isEqual(row) else { continue }
       if condition != nil || (kind != .semi && kind != .anti) {
         store.load(row, frame, buildSlots, from: orders.count)
       }
-      if let condition, unsafe !(try condition.holds(frame, &context)) { continue }
+      if let condition, unsafe !(try condition.holds(frame, &context)) {
+        failedPairs &+= 1
+        continue
+      }
       if !matched {
         matched = true
         spill?.setMatched()
@@ -268,6 +312,7 @@ final class HashJoinSource: EvaluatingSource {
     build.close()
     if isSteady, state.steady.contains(self) { return }
     store.removeAll()
+    band?.forget()
     heads = []
     following = []
     unsafe hashes = []
@@ -407,7 +452,7 @@ final class HashJoinSource: EvaluatingSource {
     return (UInt32(truncatingIfNeeded: hash), hasNull)
   }
 
-  override var told: [String] { report.map { [$0] } ?? [] }
+  override var told: [String] { (report.map { [$0] } ?? []) + (searches > 0 ? ["Band Searches: \(searches)"] : []) }
   private func note() {
     let memory = "Memory Usage: \(max(1, store.usedBytes >> 10))kB"
     guard let spill else {

@@ -19,7 +19,6 @@ final class SubplanRunner {
   private var exists = false
   private var rows: RowSet?
   private var list: RowStore?
-  private var hasNull = false
   private let hashed: HashedExistence?
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
@@ -157,30 +156,33 @@ final class SubplanRunner {
   ) throws(SQLError) -> Value {
     guard planned.isConstant else { return try compareEach(comparisons, all: all, arguments, &context) }
     if list == nil { try collect(comparisons, all: all) }
-    guard let rows else { return try compareKept(comparisons, all: all, arguments, &context) }
-    if rows.store.count == 0, !hasNull { return Value(false) }
-    for index in 0..<arguments.count where arguments[index].isNull {
-      return try compareKept(comparisons, all: all, arguments, &context)
+    guard let rows else { return try compareKept(list, comparisons, all: all, arguments, &context) }
+    var isPartial = false
+    for index in 0..<arguments.count {
+      probe[index] = arguments[index]
+      isPartial = isPartial || arguments[index].isNull
     }
-    for index in 0..<arguments.count { probe[index] = arguments[index] }
-    if rows.find(probe) != nil { return Value(true) }
-    return hasNull ? try compareKept(comparisons, all: all, arguments, &context) : Value(false)
+    if !isPartial, rows.find(probe) != nil { return Value(!all) }
+    if isPartial, try compareKept(rows.store, comparisons, all: all, arguments, &context).isNull { return .sqlNull }
+    return try compareKept(list, comparisons, all: all, arguments, &context)
   }
   private lazy var probe = ValueBuffer(planned.columns.count)
 
-  /// Keeps the rows; equality ANY also as a set.
+  /// Keeps the rows: for `= ANY` and `<> ALL` those without nulls as a set, for other comparisons only those that decide.
   private func collect(_ comparisons: [ScalarFunction], all: Bool) throws(SQLError) {
     let source = try prepare()
     let kept = RowStore(width: columns.count, limitBytes: state.services.workMemoryBytes)
-    let isHashable =
-      !all
-      && zip(comparisons, planned.columns).allSatisfy { function, column in
-        // A date equals a timestamp, and is another number.
-        (function.intrinsic != nil || function.arguments.first == function.arguments.last)
-          && function.comparison(column.type.id, column.type.id) == .equal && ValueOrder(column.type.id) != nil
-      }
+    let signs = zip(comparisons, planned.columns).map { function, column in
+      // A date equals a timestamp, and is another number.
+      (function.intrinsic != nil || function.arguments.first == function.arguments.last)
+        && ValueOrder(column.type.id) != nil
+        ? function.comparison(column.type.id, column.type.id) : nil
+    }
+    let isHashable = signs.allSatisfy { $0 == (all ? .notEqual : .equal) }
     let set = isHashable ? RowSet(planned.columns.map(\.type), limitBytes: state.services.workMemoryBytes) : nil
-    hasNull = false
+    var extremes =
+      !isHashable && signs.count == 1 && signs[0] != nil
+      ? ValueOrder(planned.columns[0].type.id).map(Extremes.init) : nil
     let values = ValueBuffer(columns.count)
     try source.open()
     while try source.next() {
@@ -190,8 +192,9 @@ final class SubplanRunner {
         values[index] = unsafe try columns[index].value(state.frame, &evaluator.context)
         if values[index].isNull { isNull = true }
       }
-      if isNull { hasNull = true }
-      if let set, !isNull {
+      if extremes != nil {
+        extremes?.add(values[0])
+      } else if let set, !isNull {
         _ = try set.insertWithin(values)
       } else {
         let row = kept.addRow()
@@ -203,21 +206,23 @@ final class SubplanRunner {
       }
     }
     source.close()
+    extremes?.put(into: kept)
     list = kept
     rows = set
   }
 
   private func compareKept(
-    _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments, _ context: inout EvaluationContext
+    _ store: RowStore?, _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments,
+    _ context: inout EvaluationContext
   ) throws(SQLError) -> Value {
+    guard let store else { return Value(all) }
     var sawNull = false
-    for store in [rows?.store, list] {
-      guard let store else { continue }
-      for row in 0..<store.count {
-        try context.stop.check()
-        let result = try compare(comparisons, arguments, { store.value(row, $0) }, all: all, &context)
-        if result.isNull { sawNull = true } else if result.bool != all { return Value(!all) }
-      }
+    for row in 0..<store.count {
+      try context.stop.check()
+      let result = try compare(comparisons, arguments, { store.value(row, $0) }, all: all, &context)
+      if result.isNull { sawNull = true } else if result.bool != all { return Value(!all) }
+      // An equal row would have been found in the set.
+      if sawNull, rows != nil { break }
     }
     return sawNull ? .sqlNull : Value(all)
   }
@@ -257,7 +262,7 @@ final class SubplanRunner {
       if comparisons.count == 1 { return one }
       if one.isNull {
         result = .sqlNull
-      } else if case .compare(.notEqual, _)? = function.intrinsic {
+      } else if function.symbol == "<>" {
         if one.bool { return Value(true) }
         if !result.isNull { result = Value(false) }
       } else if !one.bool {
@@ -265,5 +270,34 @@ final class SubplanRunner {
       }
     }
     return result
+  }
+}
+
+/// The least and the greatest of some values, and a null if there is one: `x < ALL` of those is what it is of all.
+private struct Extremes {
+  private let order: ValueOrder
+  private let least = RowStore(width: 1, limitBytes: .max)
+  private let greatest = RowStore(width: 1, limitBytes: .max)
+  private var hasNull = false
+
+  init(_ order: ValueOrder) { self.order = order }
+
+  mutating func add(_ value: Value) {
+    guard !value.isNull else {
+      hasNull = true
+      return
+    }
+    if least.count == 0 || order.compare(value, least.value(0, 0)) < 0 { hold(value, in: least) }
+    if greatest.count == 0 || order.compare(value, greatest.value(0, 0)) > 0 { hold(value, in: greatest) }
+  }
+
+  private func hold(_ value: Value, in store: RowStore) {
+    store.removeAll()
+    store.set(store.addRow(), 0, value)
+  }
+
+  func put(into store: RowStore) {
+    for end in [least, greatest] where end.count > 0 { store.set(store.addRow(), 0, end.value(0, 0)) }
+    if hasNull { store.set(store.addRow(), 0, .null) }
   }
 }

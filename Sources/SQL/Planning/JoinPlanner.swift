@@ -286,11 +286,23 @@ final class JoinPlanner {
 
   private func makeLookup(_ relation: Int, by conditions: [TypedExpression], needed: SlotSet) -> PlanNode? {
     let leaf = cluster.leaves[relation]
-    if let found = planner.lookup(leaf.plan, needed: needed, filters: leaf.filters + conditions) { return found }
+    if let found = planner.lookup(leaf.plan, needed: needed, filters: leaf.filters + conditions) {
+      return leaf.kind == .semi || leaf.kind == .anti ? Self.toFirstRow(found) : found
+    }
     if leaf.isLateral { return planner.filtered(bases[relation], conditions) }
     guard !conditions.isEmpty else { return nil }
     return planner.lookup(
       derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: leaf.filters + conditions)
+  }
+
+  /// A lookup that ends with its first row. With a filter that may come late, or never.
+  private static func toFirstRow(_ node: PlanNode) -> PlanNode {
+    guard case .scan(let plan) = node.kind, plan.filter == nil, plan.entryFilter == nil, plan.path.items.isEmpty,
+      plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle), node.rows > 1
+    else { return node }
+    var first = node
+    first.cost = min(node.cost, Planner.Cost.seek + node.cost / node.rows)
+    return first
   }
 
   private func single(_ set: RelationSet) -> Int? { set.nonzeroBitCount == 1 ? set.trailingZeroBitCount : nil }

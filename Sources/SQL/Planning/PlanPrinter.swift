@@ -229,7 +229,8 @@ struct PlanPrinter {
     case .project: return "Project"
     case .projectSet: return "ProjectSet"
     case .nestedLoop(let kind, _, _, _, _): return "Nested Loop\(suffix(kind))"
-    case .hashJoin(let kind, _, _, _, _, _, _): return "Hash\(suffix(kind)) Join".replacingJoin
+    case .hashJoin(let kind, _, _, let keys, _, _, _):
+      return "\(keys.isEmpty && kind != .full ? "Band" : "Hash")\(suffix(kind)) Join".replacingJoin
     case .materialize: return "Materialize"
     case .memoize: return "Memoize"
     case .aggregate(_, _, let strategy):
@@ -294,7 +295,9 @@ struct PlanPrinter {
       detail(depth, "Cache Key", keys.joined(separator: ", "))
     case .hashJoin(_, _, _, let keys, let condition, _, _):
       let parts = keys.map { "(\(printer.text($0.probe)) = \(printer.text($0.build)))" }
-      detail(depth, "Hash Cond", parts.count == 1 ? parts[0] : "(\(parts.joined(separator: " AND ")))")
+      if !parts.isEmpty {
+        detail(depth, "Hash Cond", parts.count == 1 ? parts[0] : "(\(parts.joined(separator: " AND ")))")
+      }
       if let condition { detail(depth, "Join Filter", printer.condition(condition)) }
     case .aggregate(let aggregate, _, _):
       if !aggregate.keys.isEmpty {

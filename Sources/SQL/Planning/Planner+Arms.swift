@@ -121,9 +121,13 @@ extension Planner {
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
     return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
       if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.beginsNested == true { return true }
-      var path = AccessPath(index: index)
-      _ = addBounds((index ?? scan.table.primaryIndex)?.keys ?? [], scan, conditions, keys, to: &path)
-      return path.hasBounds
+      let columns = (index ?? scan.table.primaryIndex)?.keys ?? []
+      // A skip scan may begin with the second.
+      return columns.indices.prefix(2).contains { first in
+        var path = AccessPath(index: first == 0 ? index : nil)
+        _ = addBounds(Array(columns[first...]), scan, conditions, keys, to: &path)
+        return path.hasBounds
+      }
     }
   }
 }

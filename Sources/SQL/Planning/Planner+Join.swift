@@ -247,26 +247,25 @@ extension Planner {
         left.isSteady ? slots(keys.map(\.probe)).sorted() + leftSaved : slots(keys.map(\.build)).sorted() + rightSaved
       if isWorthKeeping(left.isSteady ? left : right, saved) { keepsLeft = left.isSteady }
     }
+    let (kept, other) = keepsLeft ? (left, right) : (right, left)
+    let (keptSaved, otherSaved) = keepsLeft ? (leftSaved, rightSaved) : (rightSaved, leftSaved)
+    var joining = JoinCost.hash(kept: kept.rows, others: other.rows, output: rows)
     if keys.isEmpty, kind != .full {
-      if keepsLeft {
-        return product(kind, right, left, residual, saved: leftSaved, cost: cost, rows: rows)
+      guard min(kept.rows, other.rows) > Self.mostRowsTried, Band(residual, kept: keptSaved) != nil else {
+        return product(kind, other, kept, residual, saved: keptSaved, cost: cost, rows: rows)
       }
-      return product(kind, left, right, residual, saved: rightSaved, cost: cost, rows: rows)
+      // How narrow a band is nobody knows: lookups, which read neither side whole, keep their advantage.
+      joining = JoinCost.product(other.rows, kept.rows, output: rows)
     }
-    if keepsLeft {
-      let swapped = keys.map { HashKey(probe: $0.build, build: $0.probe, order: $0.order) }
-      return PlanNode(
-        .hashJoin(
-          kind, probe: right, build: left, keys: swapped, condition: residual, buildSlots: leftSaved,
-          probeSlots: rightSaved), rows: rows, startup: left.cost + left.rows * Cost.hashBuild,
-        cost: cost + JoinCost.hash(kept: left.rows, others: right.rows, output: rows))
-    }
+    if keepsLeft { keys = keys.map { HashKey(probe: $0.build, build: $0.probe, order: $0.order) } }
     return PlanNode(
       .hashJoin(
-        kind, probe: left, build: right, keys: keys, condition: residual, buildSlots: rightSaved, probeSlots: leftSaved),
-      rows: rows, startup: right.cost + right.rows * Cost.hashBuild,
-      cost: cost + JoinCost.hash(kept: right.rows, others: left.rows, output: rows))
+        kind, probe: other, build: kept, keys: keys, condition: residual, buildSlots: keptSaved, probeSlots: otherSaved),
+      rows: rows, startup: kept.cost + kept.rows * Cost.hashBuild, cost: cost + joining)
   }
+
+  /// So few rows are as quickly tried as searched.
+  private static let mostRowsTried = 24.0
 
   func product(
     _ kind: JoinKind, _ outer: PlanNode, _ inner: PlanNode, _ condition: TypedExpression?, saved: [FrameSlot],

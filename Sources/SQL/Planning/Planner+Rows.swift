@@ -139,7 +139,7 @@ extension Planner {
     let child = grouped(
       telling(node.input, FirstRows(node), filters: below), node.sets.count == 1 ? node.keys.map(\.expression) : [],
       needed: inner.union(slots(below)),
-      filters: below, wanted: order, limit: above.isEmpty ? limit : nil)
+      filters: below, wanted: order, limit: limit, isFiltered: !above.isEmpty)
     for index in node.aggregates.indices {
       let arguments = node.aggregates[index].call.arguments
       node.aggregates[index].call.arguments = arguments.map { folded($0, for: child.rows) }
@@ -155,7 +155,7 @@ extension Planner {
     let cost = child.cost + child.rows * (0.4 + 0.2 * Double(node.aggregates.count))
     var result = PlanNode(
       .aggregate(node, child, strategy), rows: groups, startup: strategy == .sorted ? child.startup : cost, cost: cost,
-      order: strategy == .sorted ? Array(child.order.prefix(keys.count)) : [])
+      order: strategy == .sorted ? part(of: child.order, among: keys) : [])
     // Above, a key is known by its own slot.
     if !wanted.isEmpty, Planner.satisfies(result.order, order) { result.order = wanted }
     return filtered(result, above)
@@ -165,7 +165,7 @@ extension Planner {
   /// gives them in that order need not be read to its end.
   private func grouped(
     _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
-    wanted: [SortKey], limit: Double?
+    wanted: [SortKey], limit: Double?, isFiltered: Bool
   ) -> PlanNode {
     let plain = plan(input, needed: needed, filters: filters)
     guard let limit else { return plain }
@@ -175,7 +175,7 @@ extension Planner {
       // DISTINCT ON: the order is the statement's.
       guard below.isTablesAlone else { return plain }
     } else {
-      guard !wanted.isEmpty, input.isTablesAlone,
+      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows, input.isTablesAlone,
         wanted.allSatisfy({ want in keys.contains { $0.isSame(as: want.expression) } })
       else { return plain }
       order = wanted + keys.filter { key in !wanted.contains { $0.expression.isSame(as: key) } }.map { SortKey($0) }
@@ -185,7 +185,8 @@ extension Planner {
     guard Planner.satisfies(inOrder.order, wanted), isGrouped(inOrder.order, keys.map { SortKey($0) }),
       inOrder.startup + (inOrder.cost - inOrder.startup) * part < plain.cost
     else { return plain }
-    return inOrder
+    // HAVING may let no group through, and all are read.
+    return (isFiltered || wanted.isEmpty) && inOrder.cost > plain.cost + plain.rows * Cost.hashBuild ? plain : inOrder
   }
 
   /// How many different keys are in `rows` rows.
@@ -200,9 +201,13 @@ extension Planner {
 
   /// Whether equal keys come together: the first columns of the order are the keys, in any order.
   private func isGrouped(_ order: [SortKey], _ keys: [SortKey]) -> Bool {
-    guard order.count >= keys.count, !keys.isEmpty else { return false }
-    let first = order.prefix(keys.count)
-    return keys.allSatisfy { key in first.contains { $0.expression.isSame(as: key.expression) } }
+    let first = part(of: order, among: keys)
+    return !keys.isEmpty && keys.allSatisfy { key in first.contains { $0.expression.isSame(as: key.expression) } }
+  }
+
+  /// An order as far as it is by keys, which may be named twice.
+  private func part(of order: [SortKey], among keys: [SortKey]) -> [SortKey] {
+    Array(order.prefix { own in keys.contains { $0.expression.isSame(as: own.expression) } })
   }
 
   /// min(x), max(x) or both alone, where indexes give the rows in x's order: each is of the first row that has an x.
@@ -339,7 +344,7 @@ extension Planner {
     let inner = needed.union(slots(keys)).union(slots(above))
     let child = grouped(
       telling(input, FirstRows(groups: keys), filters: below), keys, needed: inner, filters: below, wanted: wanted,
-      limit: above.isEmpty ? limit : nil)
+      limit: limit, isFiltered: !above.isEmpty)
     let isSorted = isGrouped(child.order, keys.map { SortKey($0) })
     let rows = groups(keys, of: child.rows)
     return filtered(

@@ -43,10 +43,11 @@ extension Planner {
   /// The cheapest skip scan, if that, with sorting its rows where an order is wanted, costs clearly less than `toBeat`.
   func skipScan(_ request: ScanRequest, wanted: [SortKey], toBeat: Double) -> PlanNode? {
     guard toBeat > 2 * Cost.leastRows, request.scan.enough != nil || !request.keys.isEmpty else { return nil }
-    var (best, toBeat) = (nil as PlanNode?, toBeat / Self.skipMargin)
+    var (best, toBeat) = (nil as PlanNode?, toBeat)
     for index in [nil] + request.scan.table.secondaryIndexes.map(Optional.some) where index?.hasItems != true {
       for node in skipScans(request, index, wanted: wanted, mostSeeks: min(mostSeeks, toBeat / Cost.seek)) {
-        let cost = Planner.satisfies(node.order, wanted) ? node.cost : sorted(node, wanted, saved: []).cost
+        let own = Planner.satisfies(node.order, wanted) ? node.cost : sorted(node, wanted, saved: []).cost
+        let cost = own * Self.skipMargin
         if cost < toBeat { (best, toBeat) = (node, cost) }
       }
     }
@@ -156,8 +157,9 @@ extension Planner {
       let groups = values(of: found, columns: firsts.columns, scan)
       rows = min(rows, groups * Double(firsts.count))
       seeks = max(seeks, groups)
-      // A filter may go with the groups or the order, so that all that it leaves out has to be read.
-      read = rest.isEmpty ? rows : rows + max(0, within - request.rows)
+      // A filter may go with the groups or the order, so that all that it leaves out has to be read: the likelier, the more it is.
+      let failing = rest.isEmpty ? 0 : max(0, 1 - request.rows / max(within, 1))
+      read = rows + within * failing * failing * failing
     }
     let rowCost = Self.skipRowCost + (path.index == nil || path.isIndexOnly ? 0 : Cost.fetch)
     return PlanNode(

@@ -4,79 +4,6 @@ import Testing
 
 /// Whatever indexes a table has, random statements answer as over the same rows without any.
 @Suite struct AccessPathTests {
-  private struct Maker {
-    static let columns = ["id", "a", "b", "n", "s", "f"]
-    var random: SeededRandomness
-
-    mutating func one<T>(_ choices: [T]) -> T { choices[random.below(choices.count)] }
-    mutating func some(_ count: Int) -> [String] { Array(Self.columns.shuffled(using: &random).prefix(count)) }
-
-    mutating func value(_ column: String, isStored: Bool = false) -> String {
-      if random.below(12) == 0, !isStored || column != "n" {
-        return "NULL::" + (["s": "text", "f": "bool"][column] ?? "int")
-      }
-      switch column {
-      case "s": return one(["''", "'a'", "'ab'", "'b'", "'c'"])
-      case "f": return one(["true", "false"])
-      case "id": return "\(random.below(150))"
-      // Beyond what a smallint holds.
-      default: return !isStored && random.below(16) == 0 ? one(["70000", "-70000"]) : "\(random.below(6))"
-      }
-    }
-    mutating func values(_ columns: [String]) -> String {
-      "(" + columns.map { value($0) }.joined(separator: ", ") + ")"
-    }
-
-    mutating func index() -> String {
-      let (columns, usual) = (some(1 + random.below(3)), one(["", " DESC"]))
-      let keys = columns.map { $0 + one([usual, usual, usual, usual, "", " NULLS FIRST"]) }.joined(separator: ", ")
-      let predicate = one(["", "", "", "a = 1", "f", "NOT f", "b > 2", "s IN ('a', 'b')", "a < 3 OR s = 'c'"])
-      let unique = columns.contains("id") ? one(["", "UNIQUE"]) : ""
-      return "CREATE \(unique) INDEX ON t (\(keys))" + (predicate.isEmpty ? "" : " WHERE " + predicate)
-    }
-
-    mutating func condition() -> String {
-      let (column, columns) = (one(Self.columns), some(2 + random.below(2)))
-      let row = "(\(columns.joined(separator: ", ")))"
-      let sign = one(["<", ">", "<=", ">="])
-      switch random.below(10) {
-      case 0, 1: return "\(column) \(one(["=", "=", sign])) \(value(column))"
-      case 2: return one(["f", "NOT f", "\(column) IS NULL", "a = 1", "b > 2", "b >= 2", "b >= 3", "s = 'a'"])
-      case 3, 4: return "\(row) \(one([sign, sign, "="])) \(values(columns))"
-      case 5: return "\(values(columns)) \(sign) \(row)"
-      case 6: return "\(row) IN (\((0...random.below(12)).map { _ in values(columns) }.joined(separator: ", ")))"
-      case 7: return "\(column) IN \(values([column, column, column]))"
-      case 8:
-        return "(" + (0...random.below(11)).map { _ in "\(column) = \(value(column))" }.joined(separator: " OR ") + ")"
-      default:
-        let (first, end) = (columns[0], value(columns[0]))
-        return "(\(first) \(sign) \(end) OR \(first) = \(end) AND \(columns[1]) \(sign) \(value(columns[1])))"
-      }
-    }
-    mutating func conditions() -> String {
-      (["true"] + (0..<random.below(4)).map { _ in condition() }).joined(separator: " AND ")
-    }
-
-    /// One that tells all rows apart.
-    mutating func order() -> String {
-      var columns = some(random.below(4))
-      if !columns.contains("id") { columns.insert("id", at: one([0, columns.count, columns.count])) }
-      let usual = one(["", " DESC"])
-      return columns.map { $0 + one([usual, usual, usual, usual, usual, "", " DESC NULLS LAST"]) }.joined(
-        separator: ", ")
-    }
-    mutating func limit() -> String { one(["", "LIMIT 1", "LIMIT 5", "LIMIT 9 OFFSET 3", "LIMIT 5 OFFSET 101"]) }
-
-    mutating func range() -> String {
-      if random.below(20) == 0 { return one(["'empty'", "NULL"]) + "::int8range" }
-      let lower = random.below(10) == 0 ? one([Int.min + 1, 1 << 62]) : random.below(600) - 300
-      let ends = [lower, lower + random.below(1 << (2 * random.below(6)))].map {
-        random.below(14) == 0 ? "NULL" : "\($0)"
-      }
-      return "int8range(\(ends[0]), \(ends[1]), '\(one(["[)", "[]", "(]"]))')"
-    }
-  }
-
   private func must(_ session: SQLSession, _ script: String) {
     let lines = session.lines(script)
     #expect(!lines.contains { $0.hasPrefix("ERROR") }, "\(script): \(lines)")
@@ -89,7 +16,7 @@ import Testing
     #expect(session.lines(query.replacing("$", with: "t")) == expected, "seed \(seed): \(query)")
   }
 
-  private func tables(_ maker: inout Maker, isPartitioned: Bool) throws -> SQLSession {
+  private func tables(_ maker: inout ClauseMaker, isPartitioned: Bool) throws -> SQLSession {
     let session = try TestSQL().session()
     let columns = "id int NOT NULL, a smallint, b bigint, n int NOT NULL, s varchar(5), f bool"
     let key = maker.one([", PRIMARY KEY (id)", ", PRIMARY KEY (n, id)", ", PRIMARY KEY (id, n)", ""])
@@ -99,7 +26,7 @@ import Testing
       must(session, "CREATE TABLE t\(place) PARTITION OF t FOR VALUES FROM \(ends)")
     }
     let rows = (0..<150).shuffled(using: &maker.random).prefix(130).map { id in
-      "(\(id), " + Maker.columns.dropFirst().map { maker.value($0, isStored: true) }.joined(separator: ", ") + ")"
+      "(\(id), " + ClauseMaker.columns.dropFirst().map { maker.value($0, isStored: true) }.joined(separator: ", ") + ")"
     }
     must(session, "INSERT INTO t VALUES \(rows.joined(separator: ", ")); CREATE TABLE bare AS SELECT * FROM t")
     for _ in 0..<5 { must(session, maker.index()) }
@@ -108,10 +35,10 @@ import Testing
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
   func boundsAndOrders(_ seed: UInt64) throws {
-    var maker = Maker(random: SeededRandomness(seed: seed))
+    var maker = ClauseMaker(random: SeededRandomness(seed: seed))
     let session = try tables(&maker, isPartitioned: seed % 4 == 0)
     for _ in 0..<100 {
-      let (column, page) = (maker.one(Maker.columns), "WHERE \(maker.conditions()) ORDER BY \(maker.order())")
+      let (column, page) = (maker.one(ClauseMaker.columns), "WHERE \(maker.conditions()) ORDER BY \(maker.order())")
       let query =
         switch maker.random.below(8) {
         case 0: "SELECT * FROM (SELECT *, 1 AS w FROM $ x UNION ALL SELECT *, 2 FROM $ y) x \(page), w"
@@ -131,10 +58,10 @@ import Testing
   /// What has an operator of its own, beside another way to ask for the same.
   @Test(arguments: 1...3 as ClosedRange<UInt64>)
   func shortcuts(_ seed: UInt64) throws {
-    var maker = Maker(random: SeededRandomness(seed: seed))
+    var maker = ClauseMaker(random: SeededRandomness(seed: seed))
     let session = try tables(&maker, isPartitioned: false)
     for _ in 0..<15 {
-      let column = maker.one(Maker.columns)
+      let column = maker.one(ClauseMaker.columns)
       let partners =
         "FROM t y WHERE y.\(column) = x.\(column) \(maker.one(["", "AND y.a = x.b"])) AND \(maker.conditions())"
       let array = "ARRAY(SELECT \(column) FROM bare WHERE id < \(maker.random.below(9)))"
@@ -173,7 +100,7 @@ import Testing
   /// Under LIMIT partitions are read in pieces; OFFSET hides the limit.
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func windowsInPieces(_ seed: UInt64) throws {
-    var maker = Maker(random: SeededRandomness(seed: seed))
+    var maker = ClauseMaker(random: SeededRandomness(seed: seed))
     let session = try tables(&maker, isPartitioned: false)
     for _ in 0..<30 {
       let call = maker.one(["sum(x.b)", "max(x.s)", "lag(x.s, -3)", "lead(x.id, 40)", "last_value(x.s)", "ntile(3)"])
@@ -191,7 +118,7 @@ import Testing
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
   func overlappingRanges(_ seed: UInt64) throws {
-    var maker = Maker(random: SeededRandomness(seed: seed))
+    var maker = ClauseMaker(random: SeededRandomness(seed: seed))
     let session = try TestSQL().session()
     let excludes = seed > 2
     must(session, "CREATE EXTENSION btree_gist; CREATE TABLE t (id int, room int, d int8range)")

@@ -48,6 +48,27 @@ import Testing
     #expect(session.lines("WITH u AS (\(update)) SELECT id FROM u ORDER BY id") == expected)
   }
 
+  @Test(arguments: [
+    "SELECT * FROM t WHERE owner < ANY (ARRAY[3, NULL, 5])", "SELECT * FROM t WHERE owner >= ALL (ARRAY[3, 2490])",
+    "SELECT * FROM (SELECT owner % 900 k, count(*) FROM t GROUP BY 1) x WHERE k = 5",
+    "SELECT * FROM (SELECT DISTINCT owner % 900 k, kind FROM t) x WHERE k = 5",
+    "SELECT * FROM (SELECT owner % 900 k, count(*) OVER (PARTITION BY owner % 900) FROM t) x WHERE k = 5",
+  ])
+  func conditionsReachIndexes(_ query: String) {
+    _ = session.lines("CREATE INDEX ON t ((owner % 900))")
+    #expect(plan(query).contains { $0.contains("Index Cond") })
+  }
+
+  @Test(arguments: [
+    ("SELECT id k FROM t", true), ("SELECT DISTINCT ON (owner) owner k, id FROM t ORDER BY 1, 2", true),
+    ("SELECT owner / 2 k FROM t GROUP BY 1", true), ("SELECT id / 2 k FROM t", false),
+    ("SELECT DISTINCT owner k, kind FROM t", false), ("SELECT owner / 2 k FROM t GROUP BY owner", false),
+  ])
+  func queriesThatNobodyReadsAreNotJoined(_ query: String, _ isDropped: Bool) {
+    let lines = plan("WITH w AS (\(query)) SELECT t.id FROM t LEFT JOIN w ON k = t.owner")
+    #expect(lines.contains { $0.contains("Join") } != isDropped, "\(lines)")
+  }
+
   @Test func setsKeepTheOrderOfTheirRows() {
     let query = "SELECT id, generate_series(2, owner) n FROM t ORDER BY id"
     #expect(!plan(query + " LIMIT 3").contains { $0.contains("Sort") })
