@@ -149,3 +149,6 @@ SELECT count(*) FROM visit JOIN tariff t ON spent >= t.id * 7 AND spent < t.id *
 
 -- 40 NOT IN of pairs, of which one has a null
 SELECT count(*) FROM visit WHERE (shop, guest) NOT IN (SELECT shop, nullif(guest, 7919) FROM visit WHERE id < 5000);
+
+-- 41 a join within each shop, by a list
+SELECT count(*) FROM visit a JOIN visit b ON b.shop = a.shop AND b.id = ANY (ARRAY[a.id, a.guest]) WHERE a.id < 20000;

@@ -220,7 +220,7 @@ private final class GroupingRewriter {
         .groupingError,
         "column \"\(binder.describe(slot))\" must appear in the GROUP BY clause or be used in an aggregate function",
         position: expression.position)
-    case .subplan(let id, _):
+    case .subplan(let id, _, _):
       for slot in binder.subqueries[id].outer where isUngrouped(slot) {
         throw SQLError(
           .groupingError, "subquery uses ungrouped column \"\(binder.describe(slot))\" from outer query",

@@ -207,7 +207,8 @@ extension Binder {
       }
     }
     if let place = try output(repeatedBy: syntax, scope, clause) { return outputs[place].expression }
-    return try resolver.settle(try bind(syntax, scope, clause))
+    let key = try resolver.settle(try bind(syntax, scope, clause))
+    return key.callsVolatile ? outputs.first { $0.expression.isSame(as: key) }?.expression ?? key : key
   }
 
   /// The place of an output with subqueries that is written as this is.
@@ -249,7 +250,8 @@ extension Binder {
     for item in items {
       let key = try sortKey(item, try outputReference(item.expression, outputs, scope, .orderBy))
       try meter.spend(8 * keys.count)
-      if keys.contains(where: { $0.expression.isSame(as: key.expression) }) { continue }
+      let isKey = sameValue(as: key.expression, outputs)
+      if keys.contains(where: { isKey($0.expression) }) { continue }
       keys.append(key)
     }
     return keys
@@ -382,8 +384,7 @@ extension Binder {
   /// PostgreSQL sorts before functions make their rows where neither ORDER BY nor DISTINCT ON reads them: so each row that
   /// DISTINCT ON leaves has all of theirs.
   private func areSetsLate(_ parts: SelectParts) -> Bool {
-    guard !parts.distinctOn.isEmpty, !parts.order.isEmpty, !parts.setCalls.isEmpty,
-      !parts.outputs.contains(where: \.expression.callsVolatile)
+    guard !parts.distinctOn.isEmpty, !parts.order.isEmpty, !parts.setCalls.isEmpty
     else { return false }
     return setCalls(parts.setCalls, of: parts.distinctOn + parts.order.map(\.expression)).isEmpty
   }
@@ -432,6 +433,13 @@ extension Binder {
     return .distinct(projected, slots: parts.outputs.map(\.expression))
   }
 
+  /// Tells what has the value of `expression`. Volatile outputs that are written alike have a value each, and so have the keys
+  /// that name them.
+  private func sameValue(as expression: TypedExpression, _ outputs: [OutputColumn]) -> (TypedExpression) -> Bool {
+    let isOwn = expression.callsVolatile && outputs.contains { $0.expression.isSame(as: expression) }
+    return { $0.isSame(as: expression) && (!isOwn || $0.position == expression.position) }
+  }
+
   /// Computes `expression` into a slot once, and lets every part that is the same expression read the slot.
   private func materialise(
     _ expression: TypedExpression, _ computed: inout [(slot: FrameSlot, expression: TypedExpression)],
@@ -440,13 +448,14 @@ extension Binder {
     guard expression.columnSlot == nil else { return }
     let slot = newSlot(expression.type)
     computed.append((slot, expression))
-    for index in parts.outputs.indices where parts.outputs[index].expression.isSame(as: expression) {
+    let isMeant = sameValue(as: expression, parts.outputs)
+    for index in parts.outputs.indices where isMeant(parts.outputs[index].expression) {
       parts.outputs[index].expression = .column(slot, expression.type, at: expression.position)
     }
-    for index in parts.order.indices where parts.order[index].expression.isSame(as: expression) {
+    for index in parts.order.indices where isMeant(parts.order[index].expression) {
       parts.order[index].expression = .column(slot, expression.type, at: expression.position)
     }
-    for index in parts.distinctOn.indices where parts.distinctOn[index].isSame(as: expression) {
+    for index in parts.distinctOn.indices where isMeant(parts.distinctOn[index]) {
       parts.distinctOn[index] = .column(slot, expression.type, at: expression.position)
     }
   }
@@ -459,15 +468,11 @@ extension Binder {
     var computed: [(slot: FrameSlot, expression: TypedExpression)] = []
     // Sort keys are computed once, and before the sort: ORDER BY random() must order by what it shows.
     let others = parts.outputs.count + parts.order.count + parts.distinctOn.count
-    for key in start.order {
+    for index in parts.order.indices {
       try meter.spend(8 * others)
-      materialise(key.expression, &computed, &parts)
+      materialise(parts.order[index].expression, &computed, &parts)
     }
-    for expression in start.distinctOn { materialise(expression, &computed, &parts) }
-    // A volatile output is computed for every row that the query makes, whatever LIMIT takes.
-    for output in start.outputs where output.expression.callsVolatile && query.limit != nil {
-      materialise(output.expression, &computed, &parts)
-    }
+    for index in parts.distinctOn.indices { materialise(parts.distinctOn[index], &computed, &parts) }
     if !computed.isEmpty { plan = .project(plan, computed) }
     // PostgreSQL sorts by what DISTINCT ON names, and programs read its groups in that order.
     let unordered = parts.distinctOn.filter { key in !parts.order.contains { $0.expression.isSame(as: key) } }
@@ -476,6 +481,14 @@ extension Binder {
     if !parts.distinctOn.isEmpty { plan = .distinct(plan, slots: parts.distinctOn) }
     if parts.areSetsLate { plan = projectSets(plan, parts.setCalls) }
     plan = try lock(plan, query.locking, scope)
+    // Other outputs are computed for the rows that are given; volatile ones also for those that OFFSET passes over.
+    computed = []
+    for (index, output) in parts.outputs.enumerated() where query.offset != nil && output.expression.callsVolatile {
+      let slot = newSlot(output.expression.type)
+      computed.append((slot, output.expression))
+      parts.outputs[index].expression.node = .column(slot)
+    }
+    if !computed.isEmpty { plan = .project(plan, computed) }
     plan = try limit(plan, query, parts.order, scope)
     return BoundQuery(plan: plan, columns: parts.outputs)
   }
@@ -507,18 +520,5 @@ extension Binder {
       ties = order
     }
     return .limit(plan, count: count_, offset: offset, withTies: ties)
-  }
-}
-
-extension TypedExpression {
-  /// Whether a volatile function is called below (subqueries do not count).
-  var callsVolatile: Bool {
-    contains {
-      switch $0.node {
-      case .call(let function, _): function.volatility == .volatile
-      case .cast(_, .function(let function)): function.volatility == .volatile
-      default: false
-      }
-    }
   }
 }

@@ -49,10 +49,11 @@ extension Binder {
       bound.columns[index].expression = try resolver.settle(bound.columns[index].expression)
     }
     let row = add(BoundSubquery(kind: .column, query: bound, type: .record, outer: []), [], at: position)
-    guard case .subplan(let id, _) = row.node else { preconditionFailure("a subquery is a subplan") }
+    guard case .subplan(let id, _, let isVolatile) = row.node else { preconditionFailure("a subquery is a subplan") }
     return bound.columns.enumerated().map { place, column in
       TypedExpression(
-        .subplan(id, arguments: [.constant(.int(Int64(place)), .int4)]), column.expression.type, at: position)
+        .subplan(id, arguments: [.constant(.int(Int64(place)), .int4)], isVolatile: isVolatile), column.expression.type,
+        at: position)
     }
   }
 
@@ -126,7 +127,9 @@ extension Binder {
     var subquery = subquery
     subquery.outer = freeSlots(of: subquery.query).sorted()
     subqueries.append(subquery)
-    return TypedExpression(.subplan(subqueries.count - 1, arguments: arguments), subquery.type, at: position)
+    let isVolatile = !subquery.outer.isEmpty && subquery.query.callsVolatile
+    return TypedExpression(
+      .subplan(subqueries.count - 1, arguments: arguments, isVolatile: isVolatile), subquery.type, at: position)
   }
 
   /// The slots that `query` reads and does not produce.
@@ -167,7 +170,7 @@ extension Binder {
     var own: Set<Int> = []
     func note(_ expression: TypedExpression) {
       _ = expression.contains { part in
-        if case .subplan(let id, _) = part.node { read.formUnion(recursions(aroundSubquery: id)) }
+        if case .subplan(let id, _, _) = part.node { read.formUnion(recursions(aroundSubquery: id)) }
         return false
       }
     }
@@ -196,7 +199,7 @@ extension Binder {
     switch expression.node {
     case .column(let slot): return used.insert(slot)
     case .constant: return
-    case .subplan(let id, _): used.formUnion(subqueries[id].outer)
+    case .subplan(let id, _, _): used.formUnion(subqueries[id].outer)
     default: break
     }
     expression.forEachChild { collectSlots($0, &used) }

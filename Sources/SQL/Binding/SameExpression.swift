@@ -11,7 +11,7 @@ extension TypedExpression {
   /// The same, where `subqueries` tells which of those are.
   func isSame(as other: TypedExpression, subqueries: (Int, Int) -> Bool) -> Bool {
     guard type.id == other.type.id, type.modifier == other.type.modifier || isColumn else { return false }
-    if case (.subplan(let a, _), .subplan(let b, _)) = (node, other.node) {
+    if case (.subplan(let a, _, _), .subplan(let b, _, _)) = (node, other.node) {
       guard subqueries(a, b) else { return false }
     } else if !isSameNode(other) {
       return false
@@ -88,7 +88,7 @@ extension TypedExpression {
       a.count == b.count
         && zip(a, b).allSatisfy { ($0.lower == nil) == ($1.lower == nil) && ($0.upper == nil) == ($1.upper == nil) }
     case (.rowCompare(let a, let l, _), .rowCompare(let b, let m, _)): a == b && l.count == m.count
-    case (.subplan(let a, _), .subplan(let b, _)): a == b
+    case (.subplan(let a, _, _), .subplan(let b, _, _)): a == b
     case (.collate(_, let a), .collate(_, let b)): a == b
     case (.field(_, let a), .field(_, let b)): a == b
     default: false

@@ -25,8 +25,6 @@ final class BandSearch {
     static let (hash, start, end, row) = (0, 1, 2, 3)
   }
   private enum Stage { case waiting, made, givenUp }
-  /// What a search, or making an entry, costs: in pairs that are tried.
-  private static let searchCost = 12
 
   private let upper: Side?
   private let lower: Side?
@@ -59,8 +57,8 @@ final class BandSearch {
   /// Asked for each row of the other side, with the pairs that failed since the last.
   func isDue(failed: Int, keptRows: Int) -> Bool {
     guard stage == .waiting else { return false }
-    waste = max(0, waste + failed - Self.searchCost)
-    return waste > (keptRows + 100) * Self.searchCost
+    waste = max(0, waste + failed - Band.searchCost)
+    return waste > (keptRows + 100) * Band.searchCost
   }
 
   /// Enters the kept row that is in the frame; false if there will be no search.

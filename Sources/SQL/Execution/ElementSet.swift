@@ -71,7 +71,8 @@ final class ElementSet: @unchecked Sendable {
     !array.contains { part in
       switch part.node {
       case .constant, .parameter, .array: false
-      case .subplan(let id, _): !state.plan.subqueries[id].isConstant || !state.plan.subqueries[id].recursions.isEmpty
+      case .subplan(let id, _, _):
+        !state.plan.subqueries[id].isConstant || !state.plan.subqueries[id].recursions.isEmpty
       case .call(let function, _), .cast(_, .function(let function)): function.volatility == .volatile
       case .cast: false
       default: true

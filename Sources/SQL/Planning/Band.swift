@@ -8,25 +8,24 @@ struct Band {
     let other: TypedExpression
     let isInclusive: Bool
   }
+  /// What a search costs, or to make a row ready for searches: in pairs that are tried.
+  static let searchCost = 12
+
   let upper: Side?
   let lower: Side?
 
   /// Nil where there is neither.
   init?(_ condition: TypedExpression?, kept slots: [FrameSlot]) {
+    guard let condition else { return nil }
     var (uppers, lowers) = ([Side](), [Side]())
-    for part in condition?.conjuncts.prefix(64) ?? [] {
-      guard let (comparison, a, b) = part.comparison, let isLower = comparison.isLowerBound,
-        let order = ValueOrder(a.type.id), order == ValueOrder(b.type.id), !part.callsVolatile, !part.hasSubplan,
-        !part.callsUsersFunction
-      else { continue }
-      for (kept, other, isLower) in [(a, b, isLower), (b, a, !isLower)]
-      where !kept.columnsUsed.isEmpty && kept.columnsUsed.allSatisfy(slots.contains)
-        && !other.columnsUsed.contains(where: slots.contains)
-      {
-        let side = Side(
-          kept: kept, other: other, isInclusive: comparison == .lessOrEqual || comparison == .greaterOrEqual)
-        if isLower { lowers.append(side) } else { uppers.append(side) }
+    let parts = condition.conjuncts.prefix(64).filter { !$0.callsVolatile && !$0.hasSubplan && !$0.callsUsersFunction }
+    for found in KeyConditions.find(parts, own: SlotSet(slots), slots: { SlotSet($0.columnsUsed) })
+    where ValueOrder(found.subject.type.id) != nil {
+      func side(_ bound: RangeBound) -> Side {
+        Side(kept: found.subject, other: bound.expression, isInclusive: bound.inclusive)
       }
+      if case .upper(let bound) = found.kind { uppers.append(side(bound)) }
+      if case .lower(let bound) = found.kind { lowers.append(side(bound)) }
     }
     guard !uppers.isEmpty || !lowers.isEmpty else { return nil }
     // Two that read the same column are likelier the ends of one interval than `a.id < b.id` is with either.

@@ -84,7 +84,7 @@ struct PlanPrinter {
 
   private mutating func noteSubqueries(_ expressions: [TypedExpression]) {
     for expression in expressions {
-      if case .subplan(let id, _) = expression.node { usedSubqueries.insert(id) }
+      if case .subplan(let id, _, _) = expression.node { usedSubqueries.insert(id) }
       noteSubqueries(expression.children)
     }
   }
@@ -481,7 +481,7 @@ struct ExpressionPrinter {
     case .field(let record, let index):
       let names = TypeScope.attributes(record.type.id)?.map(\.name) ?? []
       return "(\(text(record))).\(SQLWriter.quoted(index < names.count ? names[index] : "f\(index + 1)"))"
-    case .subplan(let id, let arguments):
+    case .subplan(let id, let arguments, _):
       subqueries.insert(id)
       let plan = "SubPlan \(id + 1)"
       if case .column = binder.subqueries[id].kind, case .constant(.int(let place))? = arguments.first?.node {

@@ -30,10 +30,10 @@ extension Planner {
   }
 
   /// Whether a condition may be computed again for the same row. A subquery that reads nothing around it runs once anyway.
-  func mayRepeat(_ condition: TypedExpression) -> Bool {
+  private func mayRepeat(_ condition: TypedExpression) -> Bool {
     !condition.callsVolatile
       && !condition.contains { part in
-        guard case .subplan(let id, _) = part.node else { return false }
+        guard case .subplan(let id, _, _) = part.node else { return false }
         return !binder.subqueries[id].outer.isEmpty && !isPure(part)
       }
   }

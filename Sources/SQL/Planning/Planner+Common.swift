@@ -12,10 +12,8 @@ extension Planner {
     query.plan.forEachNode { node in
       if case .recursive = node { isPlain = false }
       if case .lock = node { isPlain = false }
-      if node.expressions.contains(where: \.callsVolatile) { isPlain = false }
     }
-    if query.columns.contains(where: { $0.expression.callsVolatile }) { isPlain = false }
-    guard isPlain, table.references == 1 else { return nil }
+    guard isPlain, !query.callsVolatile, table.references == 1 else { return nil }
     return .project(query.plan, zip(slots, query.columns).map { ($0, $1.expression) })
   }
 

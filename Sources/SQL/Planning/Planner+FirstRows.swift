@@ -55,7 +55,7 @@ extension Planner {
     !condition.callsVolatile
       && !condition.contains { part in
         // EXISTS and IN may become joins.
-        guard case .subplan(let id, let arguments) = part.node else { return false }
+        guard case .subplan(let id, let arguments, _) = part.node else { return false }
         return !arguments.isEmpty || !binder.subqueries[id].outer.isEmpty
       }
   }

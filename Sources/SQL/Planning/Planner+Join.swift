@@ -257,11 +257,31 @@ extension Planner {
       // How narrow a band is nobody knows: lookups, which read neither side whole, keep their advantage.
       joining = JoinCost.product(other.rows, kept.rows, output: rows)
     }
+    if let residual, !keys.isEmpty {
+      joining += Cost.pair * pairsInVain(kind, keys, residual, kept: (kept.rows, keptSaved), others: other.rows)
+    }
     if keepsLeft { keys = keys.map { HashKey(probe: $0.build, build: $0.probe, order: $0.order) } }
     return PlanNode(
       .hashJoin(
         kind, probe: other, build: kept, keys: keys, condition: residual, buildSlots: keptSaved, probeSlots: otherSaved),
       rows: rows, startup: kept.cost + kept.rows * Cost.hashBuild, cost: cost + joining)
+  }
+
+  /// How many pairs with equal keys fail the rest of a hash join's condition, beyond a few for each row: very many for
+  /// `a.tenant = b.tenant AND b.id = ANY (a.ids)`.
+  private func pairsInVain(
+    _ kind: JoinKind, _ keys: [HashKey], _ rest: TypedExpression, kept: (rows: Double, slots: [FrameSlot]),
+    others: Double
+  ) -> Double {
+    let partners = keys.reduce(kept.rows) { rows, key in
+      rows / max(1, [key.probe, key.build].compactMap(distinctValues).max() ?? .infinity)
+    }
+    let passing = selectivity(together: rest.conjuncts)
+    let endsEarly = kind == .semi || kind == .anti
+    let failing = min(partners * (1 - passing), endsEarly ? 1 / max(passing, 1e-9) : .infinity)
+    let pairs = max(0, failing - 8) * others
+    guard pairs > 0, let band = Band(rest, kept: kept.slots), band.lower != nil, band.upper != nil else { return pairs }
+    return min(pairs, (kept.rows + others) * Double(Band.searchCost))
   }
 
   /// So few rows are as quickly tried as searched.
@@ -282,7 +302,7 @@ extension Planner {
   private func isCheap(_ node: PlanNode) -> Bool {
     switch node.kind {
     case .oneRow, .common, .working, .materialize: true
-    case .values(let rows, _): rows.count < 10
+    case .values(let rows, _): rows.count < 10 && !rows.joined().contains(where: \.callsVolatile)
     default: false
     }
   }

@@ -23,7 +23,7 @@ extension Planner {
     case .system:
       let node = plan(right, needed: needed, filters: filters)
       return isLookup(node) ? node : nil
-    case .filter(let input, let condition):
+    case .filter(let input, let condition) where !condition.callsVolatile:
       return lookup(input, needed: needed, filters: filters + parts(of: condition))
     case .project(let input, let items):
       let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })

@@ -93,7 +93,7 @@ extension Planner {
   func isPure(_ expression: TypedExpression) -> Bool {
     guard !expression.callsVolatile, !expression.callsUsersFunction else { return false }
     return !expression.contains { part in
-      guard case .subplan(let id, _) = part.node else { return false }
+      guard case .subplan(let id, _, _) = part.node else { return false }
       let isPure = pureSubqueries[id] ?? isPure(binder.subqueries[id].query)
       pureSubqueries[id] = isPure
       return !isPure

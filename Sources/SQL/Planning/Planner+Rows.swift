@@ -109,7 +109,9 @@ extension Planner {
     var node = aggregate
     // Aggregates that nobody reads are not computed.
     let used = needed.union(slots(filters))
-    node.aggregates = aggregate.aggregates.filter { used.contains($0.slot) }
+    node.aggregates = aggregate.aggregates.filter {
+      used.contains($0.slot) || TypedExpression(.aggregate($0.call), .void).callsVolatile
+    }
     let keySlots = SlotSet(
       node.keys.filter { $0.expression.columnSlot == $0.slot || isMovable($0.expression) }.map(\.slot))
     let computed = Dictionary(
@@ -215,7 +217,7 @@ extension Planner {
     _ node: AggregateNode, _ inner: SlotSet, filters: [TypedExpression]
   ) -> PlanNode? {
     guard node.keys.isEmpty, node.sets.count == 1, node.groupings.isEmpty, node.input.isOneTable,
-      1...16 ~= node.aggregates.count
+      1...16 ~= node.aggregates.count, node.input.isRepeatable
     else { return nil }
     var result: PlanNode?
     for item in node.aggregates {
@@ -363,7 +365,7 @@ extension Planner {
       let maps = parts.map { Dictionary(zip(operation.slots, $0.columns), uniquingKeysWith: { a, _ in a }) }
       var (below, above) = ([TypedExpression](), [TypedExpression]())
       for filter in filters {
-        if isMovable, operation.all || mayRepeat(filter), maps.allSatisfy({ canReplace($0, in: filter) }) {
+        if isMovable, operation.all || !filter.callsVolatile, maps.allSatisfy({ canReplace($0, in: filter) }) {
           below.append(filter)
         } else {
           above.append(filter)
@@ -456,21 +458,6 @@ extension Planner {
 }
 
 extension LogicalPlan {
-  /// Whether reading it twice gives the same rows, and does nothing else.
-  var isRepeatable: Bool {
-    var isRepeatable = true
-    forEachNode { node in
-      switch node {
-      case .lock: isRepeatable = false
-      case .function(let function), .projectSet(_, let function):
-        if function.callsVolatile { isRepeatable = false }
-      default: break
-      }
-      if node.expressions.contains(where: \.callsVolatile) { isRepeatable = false }
-    }
-    return isRepeatable
-  }
-
   /// Whether nothing but tables is read, and joined.
   var isTablesAlone: Bool {
     switch self {
@@ -489,12 +476,6 @@ extension LogicalPlan {
     case .setOperation(let union): union.kind == .union && union.all && union.left.isOneTable && union.right.isOneTable
     default: false
     }
-  }
-}
-
-extension FunctionScanNode {
-  fileprivate var callsVolatile: Bool {
-    items.contains { if case .set(let function, _) = $0.call { function.volatility == .volatile } else { false } }
   }
 }
 

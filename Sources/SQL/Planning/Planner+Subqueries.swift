@@ -62,7 +62,7 @@ extension Planner {
       isAnti = true
       test = inner
     }
-    guard case .subplan(let id, let arguments) = test.node else { return nil }
+    guard case .subplan(let id, let arguments, _) = test.node, !test.callsVolatile else { return nil }
     let subquery = binder.subqueries[id]
     let inputSlots = input.slots
     var conditions: [TypedExpression] = []

@@ -13,7 +13,7 @@ extension Planner {
     var (isPossible, added, largest) = (true, 0, 0)
     func visit(_ part: TypedExpression, _ depth: Int) {
       guard isPossible else { return }
-      if case .subplan(let id, _) = part.node, binder.subqueries[id].outer.contains(where: { map[$0] != nil }) {
+      if case .subplan(let id, _, _) = part.node, binder.subqueries[id].outer.contains(where: { map[$0] != nil }) {
         isPossible = false
       } else if case .column(let slot) = part.node, let more = map[slot]?.descendantCount, more > 0 {
         (added, largest) = (added + more, max(largest, more))

@@ -370,7 +370,7 @@ final class Planner {
   ) {
     var (below, above) = ([TypedExpression](), [TypedExpression]())
     for filter in filters {
-      if isBelow(filter), mayRepeat(filter) { below.append(filter) } else { above.append(filter) }
+      if isBelow(filter), !filter.callsVolatile { below.append(filter) } else { above.append(filter) }
     }
     return (below, above)
   }

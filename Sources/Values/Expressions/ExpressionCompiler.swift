@@ -233,7 +233,7 @@ struct ExpressionCompiler {
       emit(
         Instruction(op: .rowCompare, dst: dst, a: operand(base).raw, b: UInt32(tables.rowComparisons.count - 1)),
         e.position)
-    case .subplan(let id, let arguments):
+    case .subplan(let id, let arguments, _):
       let base = try sideBySide(arguments)
       emit(
         Instruction(op: .subplan, dst: dst, a: operand(base).raw, b: UInt32(id), c: UInt32(arguments.count)), e.position

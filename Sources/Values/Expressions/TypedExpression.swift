@@ -68,7 +68,8 @@ package struct TypedExpression: Sendable {
     /// (x).name: a field of a record, counted from 0.
     case field(TypedExpression, Int)
     /// A subquery that the executor evaluates when it is reached: see `EvaluationHost.subplan`. The arguments are its test values.
-    case subplan(Int, arguments: [TypedExpression])
+    /// `isVolatile`: it runs for each row, and calls a volatile function.
+    case subplan(Int, arguments: [TypedExpression], isVolatile: Bool = false)
     /// x COLLATE "C"/"default"/…: meaning is the operand's; kept for the deparser.
     case collate(TypedExpression, String)
   }
@@ -192,7 +193,7 @@ extension TypedExpression {
     switch node {
     case .constant, .parameter, .column, .slot, .caseOperand: return []
     case .call(_, let arguments), .and(let arguments), .or(let arguments), .coalesce(let arguments),
-      .extreme(let arguments, _), .array(let arguments), .row(let arguments, _), .subplan(_, let arguments):
+      .extreme(let arguments, _), .array(let arguments), .row(let arguments, _), .subplan(_, let arguments, _):
       return arguments
     case .aggregate(let call): return call.arguments + call.orderBy.map(\.expression) + (call.filter.map { [$0] } ?? [])
     case .window(let call): return call.arguments + (call.filter.map { [$0] } ?? [])
@@ -252,7 +253,8 @@ extension TypedExpression {
     case .extreme(let list, let greatest): copy.node = .extreme(try all(list), greatest: greatest)
     case .array(let list): copy.node = .array(try all(list))
     case .row(let list, let form): copy.node = .row(try all(list), form)
-    case .subplan(let id, let list): copy.node = .subplan(id, arguments: try all(list))
+    case .subplan(let id, let list, let isVolatile):
+      copy.node = .subplan(id, arguments: try all(list), isVolatile: isVolatile)
     case .aggregate(var call):
       call.arguments = try all(call.arguments)
       for index in call.orderBy.indices { call.orderBy[index].expression = try change(call.orderBy[index].expression) }

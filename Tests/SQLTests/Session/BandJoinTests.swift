@@ -33,7 +33,8 @@ import Testing
       let condition =
         maker.one([
           "a.lo \(greater) b.lo AND a.lo \(less) b.hi", "b.lo \(greater) a.lo AND b.lo \(less) a.hi",
-          "a.lo \(less) b.hi AND a.hi \(greater) b.lo", "a.lo \(less) b.lo", "a.hi || '' \(greater) b.lo || ''",
+          "a.lo \(less) b.hi AND a.hi \(greater) b.lo", "a.lo \(less) b.lo", "(a.lo, a.id) \(less) (b.lo, b.id)",
+          "(a.lo > b.lo OR a.lo = b.lo AND a.id > b.id)", "a.hi || '' \(greater) b.lo || ''",
         ]) + maker.one(["", " AND a.k = b.k", " AND a.id < b.id", " AND a.k || '' = b.k || '' AND a.id + b.id > 99"])
       let sums = "count(*), sum(a.id * b.id), sum(a.id), sum(b.id), max(a.pad), max(b.pad)"
       let query = maker.one(

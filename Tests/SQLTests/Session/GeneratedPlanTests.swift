@@ -69,6 +69,19 @@ import Testing
     #expect(lines.contains { $0.contains("Join") } != isDropped, "\(lines)")
   }
 
+  @Test(arguments: [
+    "u.id IN (t.id, t.owner)", "u.id = ANY (ARRAY[t.owner, 5])", "(u.id = t.owner OR u.owner = t.owner)",
+  ])
+  func joinsAreNotHashedByWhatManyRowsShare(_ condition: String) {
+    #expect(!plan("SELECT * FROM t JOIN t u ON u.kind = t.kind AND \(condition)").contains { $0.contains("Hash") })
+  }
+
+  /// PostgreSQL reads the index twice, and may give a least without a greatest.
+  @Test func extremesAreOfTheSameRows() {
+    _ = session.lines("CREATE SEQUENCE calls")
+    #expect(session.lines("SELECT min(id), max(id) FROM t WHERE nextval('calls') = 5").last == "5 | 5")
+  }
+
   @Test func setsKeepTheOrderOfTheirRows() {
     let query = "SELECT id, generate_series(2, owner) n FROM t ORDER BY id"
     #expect(!plan(query + " LIMIT 3").contains { $0.contains("Sort") })

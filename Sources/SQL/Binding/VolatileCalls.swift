@@ -1,0 +1,47 @@
+internal import Values
+
+// What calls a volatile function may be computed neither more nor less often than the statement says.
+
+extension TypedExpression {
+  /// A subquery that reads nothing around it does not count: it runs once.
+  var callsVolatile: Bool {
+    contains {
+      switch $0.node {
+      case .call(let function, _), .cast(_, .function(let function)): function.volatility == .volatile
+      case .subplan(_, _, let isVolatile): isVolatile
+      default: false
+      }
+    }
+  }
+}
+
+extension BoundQuery {
+  var callsVolatile: Bool {
+    var isFound = columns.contains(where: \.expression.callsVolatile)
+    plan.forEachNode { isFound = isFound || $0.callsVolatileItself }
+    return isFound
+  }
+}
+
+extension LogicalPlan {
+  /// Whether reading it twice gives the same rows, and does nothing else.
+  var isRepeatable: Bool {
+    var isRepeatable = true
+    forEachNode { node in
+      if case .lock = node { isRepeatable = false }
+      isRepeatable = isRepeatable && !node.callsVolatileItself
+    }
+    return isRepeatable
+  }
+
+  fileprivate var callsVolatileItself: Bool {
+    switch self {
+    case .function(let function), .projectSet(_, let function):
+      for item in function.items {
+        if case .set(let set, _) = item.call, set.volatility == .volatile { return true }
+      }
+    default: break
+    }
+    return expressions.contains(where: \.callsVolatile)
+  }
+}
