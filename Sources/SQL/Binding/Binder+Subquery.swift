@@ -127,7 +127,7 @@ extension Binder {
     var subquery = subquery
     subquery.outer = freeSlots(of: subquery.query).sorted()
     subqueries.append(subquery)
-    let isVolatile = !subquery.outer.isEmpty && subquery.query.callsVolatile
+    let isVolatile = !subquery.outer.isEmpty && callsVolatileEachTime(subquery.query)
     return TypedExpression(
       .subplan(subqueries.count - 1, arguments: arguments, isVolatile: isVolatile), subquery.type, at: position)
   }

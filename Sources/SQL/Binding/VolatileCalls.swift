@@ -23,6 +23,23 @@ extension BoundQuery {
   }
 }
 
+extension Binder {
+  /// With the tables of WITH that are computed anew whenever the query is.
+  func callsVolatileEachTime(_ query: BoundQuery) -> Bool {
+    var (open, seen) = ([query], Set<Int>())
+    while let next = open.popLast() {
+      if next.callsVolatile { return true }
+      next.plan.forEachNode { node in
+        guard case .common(let id, _, _) = node, case .query(let inner) = commonTables[id].body,
+          !freeSlots(ofCommonTable: id).isEmpty, seen.insert(id).inserted
+        else { return }
+        open.append(inner)
+      }
+    }
+    return false
+  }
+}
+
 extension LogicalPlan {
   /// Whether reading it twice gives the same rows, and does nothing else.
   var isRepeatable: Bool {

@@ -25,6 +25,10 @@ final class BandSearch {
     static let (hash, start, end, row) = (0, 1, 2, 3)
   }
   private enum Stage { case waiting, made, givenUp }
+  /// Of an entry in `sorted` and `tree`, at most.
+  private static let placeSizeBytes = 20
+  /// To begin costs as much as so many entries.
+  private static let leastRows = 100
 
   private let upper: Side?
   private let lower: Side?
@@ -58,14 +62,15 @@ final class BandSearch {
   func isDue(failed: Int, keptRows: Int) -> Bool {
     guard stage == .waiting else { return false }
     waste = max(0, waste + failed - Band.searchCost)
-    return waste > (keptRows + 100) * Band.searchCost
+    return waste > (keptRows + Self.leastRows) * Band.searchCost
   }
 
   /// Enters the kept row that is in the frame; false if there will be no search.
   func add(_ row: Int, hash: UInt32, _ frame: Frame, _ context: inout EvaluationContext) -> Bool {
     guard let start = try? (upper ?? lower)?.kept.value(frame, &context),
       let end = try? (lower ?? upper)?.kept.value(frame, &context),
-      !entries.isCheckDue || !RowStore.isTooMuch(entries.usedBytes + entries.count * 20, entries.limitBytes)
+      !entries.isCheckDue
+        || !RowStore.isTooMuch(entries.usedBytes + entries.count * Self.placeSizeBytes, entries.limitBytes)
     else {
       forget()
       stage = .givenUp

@@ -18,6 +18,7 @@ struct Band {
   init?(_ condition: TypedExpression?, kept slots: [FrameSlot]) {
     guard let condition else { return nil }
     var (uppers, lowers) = ([Side](), [Side]())
+    // Among thousands only the first are looked at: each is paired with each.
     let parts = condition.conjuncts.prefix(64).filter { !$0.callsVolatile && !$0.hasSubplan && !$0.callsUsersFunction }
     for found in KeyConditions.find(parts, own: SlotSet(slots), slots: { SlotSet($0.columnsUsed) })
     where ValueOrder(found.subject.type.id) != nil {

@@ -426,9 +426,13 @@ final class Planner {
     let computed = SlotSet(own.keys)
     var below: [TypedExpression] = []
     var above: [TypedExpression] = []
+    // The volatile outputs of a query with LIMIT are computed for all that it gives.
+    let takesAll = if case .limit = input { items.contains(where: \.expression.callsVolatile) } else { false }
     for filter in filters {
       let used = slots(filter).intersection(computed)
-      if used.isEmpty {
+      if takesAll {
+        above.append(filter)
+      } else if used.isEmpty {
         below.append(filter)
       } else if canReplace(own, in: filter), used.allSatisfy({ isMovable(own[$0]!) }) {
         below.append(substitute(filter, own))
