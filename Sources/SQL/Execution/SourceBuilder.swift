@@ -131,6 +131,4 @@ final class InstrumentedSource: RowSource {
   override func renew() { inner.renew() }
   override func close() { inner.close() }
   override var told: [String] { inner.told }
-
-  /// Whether this measures `other`: operators of one kind over the same slots are the same place of the plan.
 }

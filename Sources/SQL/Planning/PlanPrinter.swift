@@ -11,7 +11,7 @@ struct PlanPrinter {
   let costs: Bool
   private let verbose: Bool
   var timing = true
-  /// The counters of EXPLAIN ANALYZE, in the order in which operators were made: inputs before what reads them.
+  /// The counters of EXPLAIN ANALYZE, by the identities of their nodes.
   var instruments: [Int: InstrumentedSource] = [:]
   private var output: [String] = []
   /// What the lines say, for EXPLAIN (FORMAT JSON).

@@ -187,8 +187,9 @@ extension Planner {
     guard Planner.satisfies(inOrder.order, wanted), isGrouped(inOrder.order, keys.map { SortKey($0) }),
       inOrder.startup + (inOrder.cost - inOrder.startup) * part < plain.cost
     else { return plain }
-    // HAVING may let no group through, and all are read.
-    return (isFiltered || wanted.isEmpty) && inOrder.cost > plain.cost + plain.rows * Cost.hashBuild ? plain : inOrder
+    // All may be read: HAVING may let no group through, and an order that nobody asks for spares no sort.
+    let isUnsure = isFiltered || wanted.isEmpty && !order.isEmpty
+    return isUnsure && inOrder.cost > plain.cost + plain.rows * Cost.hashBuild ? plain : inOrder
   }
 
   /// How many different keys are in `rows` rows.

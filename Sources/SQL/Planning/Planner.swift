@@ -49,7 +49,7 @@ final class Planner {
   var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
-  /// A skip scan takes fewer.
+  /// No skip scan is planned that is expected to seek so often: see `withFewSeeks`.
   var mostSeeks = Double.infinity
   /// The common tables that are planned, and how many are being so, one for the other.
   var commonTables: [Int: PlannedCommonTable] = [:]
