@@ -105,7 +105,28 @@ package struct LockNode: Sendable {
   package var rechecks: [Recheck] = []
 }
 
-package enum JoinKind: String, Sendable { case inner, left, right, full, semi, anti }
+package enum JoinKind: String, Sendable {
+  case inner, left, right, full, semi, anti
+  /// Of hash joins alone: the rows of the right side that have a partner, or have none.
+  case rightSemi, rightAnti
+
+  /// Whether rows of that side come out that have no partner.
+  var givesLoneLeftRows: Bool { self == .left || self == .full || self == .anti }
+  var givesLoneRightRows: Bool { self == .right || self == .full || self == .rightAnti }
+
+  /// The same join with its sides exchanged.
+  var mirrored: JoinKind {
+    switch self {
+    case .inner, .full: self
+    case .left: .right
+    case .right: .left
+    case .semi: .rightSemi
+    case .rightSemi: .semi
+    case .anti: .rightAnti
+    case .rightAnti: .anti
+    }
+  }
+}
 
 package struct AggregateItem: Sendable {
   package var call: AggregateCall

@@ -4,7 +4,8 @@ internal import Values
 // A join by equality: the rows of one side are kept in a hash table, those of the other look theirs up.
 //
 // The table is open addressing over chains: `heads[hash & mask]` is the first kept row of a bucket plus one, `following[row]`
-// the next. Kept rows hold their keys first, then the saved slots. A key with a null is kept only where a full join needs it.
+// the next. Kept rows hold their keys first, then the saved slots. A key with a null is kept only where rows without a
+// partner are given. The kept side is the right one of the join's kind.
 //
 // Where chains are long and the condition has inequalities, rows are searched by those instead (BandSearch.swift).
 //
@@ -24,7 +25,7 @@ final class HashJoinSource: EvaluatingSource {
   private let condition: CompiledExpression?
   private let buildSlots: [FrameSlot]
   private let probeSlots: [FrameSlot]
-  /// Whether the kept rows are the same each time that it is opened. Never in a full join, which marks them.
+  /// Whether the kept rows are the same each time that it is opened. Never in a join that marks or unlinks them.
   private let isSteady: Bool
   private let store: RowStore
   private var heads: [Int32] = []
@@ -45,6 +46,12 @@ final class HashJoinSource: EvaluatingSource {
   private var isSearching = false
   private var failedPairs = 0
   private var searches = 0
+  /// `PlanNode.maySpareRows`, and the keys by which scans do so.
+  private var maySpareRows = false
+  private var joinKeys: [JoinKey] = []
+  /// Of a right semi or anti join: the row of the chain before `current`, and how many rows are in chains.
+  private var previous: Int32 = 0
+  private var linkedCount = 0
 
   init(
     _ state: ExecutionState, _ kind: JoinKind, _ probe: RowSource, _ build: RowSource, _ keys: [HashKey],
@@ -68,21 +75,29 @@ final class HashJoinSource: EvaluatingSource {
     super.init(state)
   }
 
+  func spareRows(by keys: [JoinKey]) { (maySpareRows, joinKeys) = (true, keys) }
+
   override func open() throws(SQLError) {
     refresh()
     hasProbe = false
     unmatchedRow = -1
     isDone = false
     spill = nil
-    if isSteady, state.steady.confirm(self) { return try probe.open() }
+    if isSteady, state.steady.confirm(self) { return try openProbe() }
     try fill()
     if spill != nil {
       try partitionProbe()
       guard try nextPart() else { return }
     } else {
       try makeTable()
+      for key in joinKeys {
+        try key.filter.fill(count: store.count) { (row) throws(SQLError) in
+          try tick()
+          return store.value(row, key.place)
+        }
+      }
       if isSteady { state.steady.add(self) }
-      try probe.open()
+      try openProbe()
     }
     if state.isInstrumented { note() }
   }
@@ -90,6 +105,7 @@ final class HashJoinSource: EvaluatingSource {
   // MARK: The kept side
 
   private func fill() throws(SQLError) {
+    for key in joinKeys { key.filter.passAll() }
     store.removeAll()
     unsafe hashes.removeAll(keepingCapacity: true)
     try build.open()
@@ -106,7 +122,7 @@ final class HashJoinSource: EvaluatingSource {
         hash = ValueOrder.mix(hash ^ orders[index].hash(value))
         store.set(row, index, value)
       }
-      if hasNull, kind != .full {
+      if hasNull, !kind.givesLoneRightRows {
         store.dropLast()
         continue
       }
@@ -157,10 +173,15 @@ final class HashJoinSource: EvaluatingSource {
     }
     self.heads = heads
     self.following = following
-    if kind == .full { matchedRows = Array(repeating: false, count: store.count) }
+    linkedCount = store.count
+    if kind.givesLoneRightRows { matchedRows = Array(repeating: false, count: store.count) }
   }
 
   // MARK: The other side
+
+  private func openProbe() throws(SQLError) {
+    if maySpareRows, store.count == 0 { isDone = true } else { try probe.open() }
+  }
 
   /// Computes the keys of the row in the frame; false if one is null.
   @inline(__always)
@@ -179,7 +200,7 @@ final class HashJoinSource: EvaluatingSource {
   /// Moves to the next row of the other side, and to the first kept row of its bucket.
   private func nextProbe() throws(SQLError) -> Bool {
     if let spill { return try nextSpilledProbe(spill) }
-    guard try probe.next() else { return false }
+    guard linkedCount > 0 || !maySpareRows, try probe.next() else { return false }
     arena.reset()
     matched = false
     hasProbe = true
@@ -243,18 +264,19 @@ final class HashJoinSource: EvaluatingSource {
       }
       if !hasProbe {
         guard try nextProbe() else {
-          if kind == .full {
+          if kind.givesLoneRightRows {
             unmatchedRow = 0
           } else {
             guard try nextPart() else { return false }
           }
           continue
         }
+        previous = 0
         if let band, current != 0 { try search(band) }
       }
-      if try nextMatch() { return true }
+      if kind == .rightSemi || kind == .rightAnti ? try nextUnlinked() : try nextMatch() { return true }
       hasProbe = false
-      if !matched, kind == .left || kind == .full || kind == .anti {
+      if !matched, kind.givesLoneLeftRows {
         if let spill, !spill.isLastPiece || spill.hasMatched { continue }
         if kind != .anti { frame.setNull(buildSlots) }
         return true
@@ -281,7 +303,7 @@ final class HashJoinSource: EvaluatingSource {
         matched = true
         spill?.setMatched()
       }
-      if kind == .full { matchedRows[row] = true }
+      if kind.givesLoneRightRows { matchedRows[row] = true }
       switch kind {
       case .semi:
         hasProbe = false
@@ -289,6 +311,33 @@ final class HashJoinSource: EvaluatingSource {
       case .anti: current = 0
       default: return true
       }
+    }
+    return false
+  }
+
+  /// `nextMatch` where one partner decides of a kept row. It leaves its chain then, or many rows with one key would each pass all.
+  private func nextUnlinked() throws(SQLError) -> Bool {
+    while current != 0 {
+      try tick()
+      let row = Int(current) - 1
+      current = following[row]
+      var isPartner = unsafe hashes[row] == probeHash && isEqual(row)
+      if isPartner {
+        store.load(row, frame, buildSlots, from: orders.count)
+        isPartner = unsafe try condition?.holds(frame, &context) ?? true
+      }
+      guard isPartner else {
+        previous = Int32(row + 1)
+        continue
+      }
+      if previous == 0 {
+        heads[Int(probeHash) & (heads.count - 1)] = current
+      } else {
+        following[Int(previous) - 1] = current
+      }
+      linkedCount -= 1
+      if kind == .rightSemi { return true }
+      matchedRows[row] = true
     }
     return false
   }
@@ -313,6 +362,7 @@ final class HashJoinSource: EvaluatingSource {
     if isSteady, state.steady.contains(self) { return }
     store.removeAll()
     band?.forget()
+    for key in joinKeys { key.filter.passAll() }
     heads = []
     following = []
     unsafe hashes = []
@@ -331,7 +381,7 @@ final class HashJoinSource: EvaluatingSource {
       try tick()
       let hasKeys = try readKeys()
       // Without a key it joins with nothing; it is of no use, or given alone.
-      if !hasKeys, kind == .inner || kind == .semi { continue }
+      if !hasKeys, !kind.givesLoneLeftRows { continue }
       for index in orders.indices { row[index] = hasKeys ? probeValues[index] : .null }
       for (index, slot) in probeSlots.enumerated() { row[orders.count + index] = frame[slot] }
       try spill.probe.add(hasKeys ? spill.probe.partition(probeHash) : 0, row)
@@ -367,7 +417,8 @@ final class HashJoinSource: EvaluatingSource {
       return true
     }
     while let part = spill.nextPart() {
-      let isUseless = part.buildCount == 0 && (kind == .inner || kind == .semi) || part.probeCount == 0 && kind != .full
+      let isUseless =
+        part.buildCount == 0 && !kind.givesLoneLeftRows || part.probeCount == 0 && !kind.givesLoneRightRows
       if isUseless { continue }
       spill.rest = part.build.reader(part.place)
       if try loadPiece(spill, part) { return true }

@@ -278,7 +278,8 @@ final class TableScanSource: TableSource {
   /// What is kept for the planner, of a scan of the whole table.
   private var sample: RowSample?
   @safe @exclusivity(unchecked) private var sieve: RowSieve
-  private let isSifted: Bool
+  @safe @exclusivity(unchecked) private var isSifted: Bool
+  private var joinPlaces: [Int] = []
   /// How many rows of the batch the sieve has let through, and how many of those were looked at.
   @safe @exclusivity(unchecked) private var passedCount = 0
   @safe @exclusivity(unchecked) private var passedPosition = 0
@@ -288,6 +289,19 @@ final class TableScanSource: TableSource {
     isSifted = !sieve.isEmpty
     self.sieve = sieve
     try super.init(state, plan, transaction: transaction)
+  }
+
+  func sift(by keys: JoinKeys) {
+    for (slot, key) in keys.wanted.reversed() where plan.scan.columnSlots.contains(slot) {
+      guard sieve.add(key.filter, of: slot - base, layout) else { continue }
+      (key.isTaken, isSifted) = (true, true)
+      if !joinPlaces.contains(slot - base) { joinPlaces.append(slot - base) }
+    }
+  }
+
+  override var told: [String] {
+    joinPlaces.isEmpty
+      ? [] : ["Join Keys: " + joinPlaces.map { plan.scan.table.columns[$0].name }.joined(separator: ", ")]
   }
 
   override func open() throws(SQLError) {

@@ -9,6 +9,7 @@ struct SourceBuilder {
   let state: ExecutionState
   /// Of the tables below.
   var sample: BlockSample?
+  private var joinKeys = JoinKeys()
   init(_ state: ExecutionState) { self.state = state }
 
   func build(_ node: PlanNode) throws(SQLError) -> RowSource {
@@ -17,8 +18,18 @@ struct SourceBuilder {
     return isMeasured ? state.instrument(source, node) : source
   }
 
+  /// The builder of one of a node's inputs.
+  private func below(_ node: PlanNode, _ input: Int) -> SourceBuilder {
+    var builder = self
+    builder.joinKeys = joinKeys.below(node, input: input)
+    return builder
+  }
+
   private func make(_ node: PlanNode) throws(SQLError) -> RowSource {
     try StackGuard.check()
+    func build(_ input: PlanNode, _ place: Int = 0) throws(SQLError) -> RowSource {
+      try below(node, place).build(input)
+    }
     switch node.kind {
     case .oneRow: return OneRowSource(state)
     case .empty: return EmptySource(state)
@@ -36,6 +47,7 @@ struct SourceBuilder {
       if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }
       let scan = unsafe try TableScanSource(state, plan, transaction: state.transaction)
       scan.blocks = sample
+      scan.sift(by: joinKeys)
       return scan
     case .members(let plan):
       var inputs: [RowSource] = []
@@ -53,11 +65,16 @@ struct SourceBuilder {
     case .project(let input, let items): return try ProjectSource(state, try build(input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try build(input))
     case .nestedLoop(let kind, let outer, let inner, let condition, let innerSlots):
-      return try NestedLoopSource(state, kind, try build(outer), try build(inner), condition, innerSlots)
-    case .hashJoin(let kind, let probe, let build, let keys, let condition, let buildSlots, let probeSlots):
-      return try HashJoinSource(
-        state, kind, try self.build(probe), try self.build(build), keys, condition, buildSlots, probeSlots,
-        isSteady: build.isSteady)
+      return try NestedLoopSource(state, kind, try build(outer), try build(inner, 1), condition, innerSlots)
+    case .hashJoin(let kind, let probe, let kept, let keys, let condition, let buildSlots, let probeSlots):
+      var probing = below(node, 0)
+      let own = node.maySpareRows ? keys.enumerated().compactMap { JoinKey($1, place: $0) } : []
+      for key in own { probing.joinKeys.add(key, for: keys[key.place].probe) }
+      let join = try HashJoinSource(
+        state, kind, try probing.build(probe), try build(kept, 1), keys, condition, buildSlots, probeSlots,
+        isSteady: kept.isSteady)
+      if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
+      return join
     case .materialize(let input, let slots):
       return MaterializeSource(state, try build(input), slots, isSteady: input.isSteady)
     case .memoize(let input, let plan): return MemoizeSource(state, try build(input), plan)
@@ -76,7 +93,7 @@ struct SourceBuilder {
       return try LimitSource(state, try build(input), count: count, offset: offset, ties: ties)
     case .append(let parts, let slots):
       var inputs: [(input: RowSource, columns: [TypedExpression])] = []
-      for part in parts { inputs.append((try build(part.plan), part.columns)) }
+      for part in parts { inputs.append((try build(part.plan, inputs.count), part.columns)) }
       return try AppendSource(state, inputs, slots)
     case .setOperation(let operation, let left, let right):
       return try SetOperationSource(state, operation, try build(left), try build(right))

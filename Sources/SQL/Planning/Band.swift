@@ -18,8 +18,7 @@ struct Band {
   init?(_ condition: TypedExpression?, kept slots: [FrameSlot]) {
     guard let condition else { return nil }
     var (uppers, lowers) = ([Side](), [Side]())
-    // Among thousands only the first are looked at: each is paired with each.
-    let parts = condition.conjuncts.prefix(64).filter { !$0.callsVolatile && !$0.hasSubplan && !$0.callsUsersFunction }
+    let parts = condition.conjuncts.filter { !$0.callsVolatile && !$0.hasSubplan && !$0.callsUsersFunction }
     for found in KeyConditions.find(parts, own: SlotSet(slots), slots: { SlotSet($0.columnsUsed) })
     where ValueOrder(found.subject.type.id) != nil {
       func side(_ bound: RangeBound) -> Side {
@@ -33,7 +32,8 @@ struct Band {
     func areRelated(_ a: Side, _ b: Side) -> Bool {
       a.kept.columnsUsed == b.kept.columnsUsed || a.other.columnsUsed == b.other.columnsUsed
     }
-    let pairs = uppers.flatMap { upper in lowers.map { (upper, $0) } }
+    // Among thousands only the first are looked at: each is paired with each.
+    let pairs = uppers.prefix(32).flatMap { upper in lowers.prefix(32).map { (upper, $0) } }
     let pair = pairs.first(where: areRelated) ?? pairs.first { $0.kept.type.id == $1.kept.type.id }
     (upper, lower) = (pair?.0 ?? uppers.first, pair?.1 ?? lowers.first)
   }

@@ -276,9 +276,10 @@ package struct JoinOrder {
         continue
       }
       if !(isSingle && relations[relation].isRepeated) {
+        let (kept, other) = JoinCost.keepsLeft(outer.rows, of: inner.rows) ? (outer, inner) : (inner, outer)
         let joining =
           isHashed
-          ? JoinCost.hash(kept: inner.rows, others: outer.rows, output: rows)
+          ? JoinCost.hash(kept: kept.rows, others: other.rows, output: rows)
           : JoinCost.product(outer.rows, inner.rows, output: rows)
         best = min(best, outer.cost + inner.cost + joining)
       }
@@ -295,6 +296,8 @@ enum JoinCost {
   static func hash(kept: Double, others: Double, output: Double) -> Double {
     kept * Planner.Cost.hashBuild + others * Planner.Cost.hashProbe + output * Planner.Cost.output
   }
+  /// Whether an outer, semi or anti join is worth turning round. Small ones give their rows in the left side's order.
+  static func keepsLeft(_ left: Double, of right: Double) -> Bool { right > 2 * max(left, Planner.Cost.leastRows) }
   /// Every row of one side with every row of the other, which is kept.
   static func product(_ outer: Double, _ inner: Double, output: Double) -> Double {
     inner * Planner.Cost.hashBuild + outer * (inner + 1) * Planner.Cost.pair + output * Planner.Cost.output

@@ -21,6 +21,9 @@ final class JoinPlanner {
   private var bases: [PlanNode] = []
   private var order = JoinOrder()
   private lazy var steady = planner.steadyRelations(of: cluster)
+  private lazy var isRepeatable: Bool =
+    !planner.binder.callsVolatileRoutines && !cluster.conditions.contains(where: \.expression.callsVolatile)
+    && cluster.leaves.allSatisfy { $0.plan.isRepeatable && !($0.on + $0.filters).contains(where: \.callsVolatile) }
   private var lookups: [LookupKey: PlanNode?] = [:]
   /// Those that were planned for a relation, with what they were planned of.
   private var made: [[(conditions: [TypedExpression], needed: SlotSet, node: PlanNode?)]]
@@ -369,7 +372,7 @@ final class JoinPlanner {
       candidates.append(
         planner.joinedAsWhole(
           join.kind, marked(a), a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed,
-          isReadToEnd: join.isReadToEnd))
+          isReadToEnd: join.isReadToEnd, isRepeatable: isRepeatable))
     }
     return candidates.min { $0.cost < $1.cost }!
   }

@@ -18,6 +18,8 @@ package struct PlanNode: Sendable {
   package var order: [SortKey] = []
   /// Of a join's input: the join is opened time and again, and these rows are the same each time.
   var isSteady = false
+  /// Of a hash join: nobody can tell whether rows of the side that is not kept were computed, if they have no partner.
+  var maySpareRows = false
   /// Tells the nodes of one plan apart.
   let identity: Int
 

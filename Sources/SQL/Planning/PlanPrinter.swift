@@ -259,6 +259,8 @@ struct PlanPrinter {
     case .full: " Full Join"
     case .semi: " Semi Join"
     case .anti: " Anti Join"
+    case .rightSemi: " Right Semi Join"
+    case .rightAnti: " Right Anti Join"
     }
   }
 

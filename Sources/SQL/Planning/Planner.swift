@@ -453,12 +453,32 @@ final class Planner {
     if kept.isEmpty { return filtered(child, above) }
     // Items are computed in their order, so one node does for a query over a query.
     var (source, all) = (child, kept.map { (slot: $0.slot, expression: folded($0.expression, for: child.rows)) })
-    if case .project(let inner, let first) = child.kind { (source, all) = (inner, first + all) }
+    if case .project(let inner, let first) = child.kind {
+      (source, all) = (inner, merged(first, all, needed.union(slots(above))))
+    }
     let node = PlanNode(
       .project(source, all), rows: child.rows,
       startup: child.startup, cost: child.cost + child.rows * Cost.test,
       order: child.order)
     return filtered(node, above)
+  }
+
+  private typealias Items = [(slot: FrameSlot, expression: TypedExpression)]
+
+  /// The items of two nodes, without those of the first that merely copy a value for the second.
+  private func merged(_ first: Items, _ second: Items, _ needed: SlotSet) -> Items {
+    var (kept, copies, read) = (Items(), [FrameSlot: TypedExpression](), needed.union(slots(first.map(\.expression))))
+    let written = SlotSet(second.map(\.slot))
+    // Subqueries read slots by their numbers.
+    for item in second where item.expression.hasSubplan { read.formUnion(slots(item.expression)) }
+    for item in first {
+      if let source = item.expression.columnSlot, !read.contains(item.slot), !written.contains(source) {
+        copies[item.slot] = item.expression
+      } else {
+        kept.append(item)
+      }
+    }
+    return kept + second.map { ($0.slot, substitute($0.expression, copies)) }
   }
 
   /// An order in terms of what the slots are computed of; empty if that cannot be said.

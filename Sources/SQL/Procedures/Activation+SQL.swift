@@ -7,7 +7,10 @@ extension Activation {
 
   func sql(_ piece: Piece, _ into: Step.IntoStep?) throws(SQLError) {
     guard case .statement(let prepared) = try plan(piece), let statement = prepared.statement else { return }
-    if into != nil, !Activation.isOverRows(statement) { return try execute(prepared, data, into) }
+    if into != nil, !Activation.isOverRows(statement) {
+      try execute(prepared, data, into)
+      return setFound(rowCount > 0)
+    }
     try run(prepared, statement, into, text: piece.fragment.text)
   }
 
@@ -40,6 +43,7 @@ extension Activation {
       }
       guard let into else { return try runForEffect(runner, statement, isDynamic: isDynamic, arguments) }
       try run(runner, statement, into, arguments)
+      if !isDynamic { setFound(rowCount > 0) }
     } catch { throw Activation.attributed(prepared.placed(error), to: text) }
   }
 
@@ -107,7 +111,6 @@ extension Activation {
     }
     if count == 0, into.isStrict { throw SQLError(SQLState(rawValue: "P0002"), "query returned no rows") }
     rowCount = Int64(min(count, 1))
-    setFound(count > 0)
     let names = runner.columns.map(\.name)
     unsafe try assignRow(into.targets, count > 0 ? first.buffer : nil, names, runner.columns.map(\.type))
   }

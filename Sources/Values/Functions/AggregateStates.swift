@@ -61,6 +61,9 @@ package struct NumericSum: BitwiseCopyable {
   private var hasLarge = false
   private var large = HeldValue()
 
+  init() {}
+  init(_ sum: IntegerSum) { (count, small) = (sum.count, sum.total) }
+
   package mutating func add(_ x: Value, _ arena: Arena) throws(SQLError) {
     count += 1
     if x.isFiniteSmallNumeric {

@@ -48,6 +48,12 @@ struct NumericMoments: BitwiseCopyable {
   var squares = NumericSum()
 }
 
+/// The same of integers of up to 32 bits, of which 2⁶³ squares fit.
+struct IntegerMoments: BitwiseCopyable {
+  var sum = IntegerSum()
+  var squares = IntegerSum()
+}
+
 /// Moments of pairs (y, x), in the order of the regression functions' arguments.
 struct PairMoments: BitwiseCopyable {
   var n = 0.0
@@ -88,7 +94,23 @@ extension FunctionRegistry {
             return Value(isRoot ? variance.squareRoot() : variance)
           })
       }
-      for type in [TypeID.int2, .int4, .int8, .numeric] {
+      for type in [TypeID.int2, .int4] {
+        aggregate(
+          name, [type], .numeric, kind: .moments, start: IntegerMoments(),
+          { (s, a, _) throws(SQLError) in
+            s.sum.add(a[0].int)
+            s.squares.add(a[0].int &* a[0].int)
+          },
+          combine: { (s, t, _) throws(SQLError) in
+            s.sum.add(t.sum)
+            s.squares.add(t.squares)
+          },
+          finish: { (s, c) throws(SQLError) in
+            let moments = NumericMoments(sum: NumericSum(s.sum), squares: NumericSum(s.squares))
+            return try Statistics.numericVariance(moments, sample: isSample, root: isRoot, c.arena)
+          })
+      }
+      for type in [TypeID.int8, .numeric] {
         aggregate(
           name, [type], .numeric, kind: .moments, start: NumericMoments(),
           { (s, a, c) throws(SQLError) in

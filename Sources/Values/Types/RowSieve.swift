@@ -1,9 +1,10 @@
-// Comparisons of a table's whole-number columns (integers, dates, times) with constants and parameters, tried on many encoded
-// rows in one loop. The evaluator decodes a row and branches on each comparison, and where about half of the rows pass, the
-// processor guesses those branches wrong; here nothing depends on a row's values but a count.
+// Comparisons of a table's columns (SieveTest) and the keys of joins above it (KeyFilter), each tried on many encoded rows in one
+// loop. The evaluator decodes a row and branches on each comparison, and where about half of the rows pass, the processor guesses
+// those branches wrong; here a whole number decides nothing but a count.
 //
-// 1. A row is held back only if a comparison that the condition needs is false for it, or its column is null.
-// 2. A row that is let through is *certain* if the condition is nothing but these comparisons, and none of its columns is null.
+// 1. A row is held back only if a comparison that the condition needs is false for it, a join has no partner for it, or the
+//    column of either is null.
+// 2. A row that is let through is *certain* if the condition is nothing but these comparisons, and none of their columns is null.
 //    Of the others the evaluator decides; so it does of rows that are older than the last column, or damaged.
 
 /// Takes rows out of a batch that a condition cannot hold for. One thread at a time.
@@ -14,141 +15,251 @@
     @usableFromInline package var place: UInt16
     /// The condition holds for it.
     @usableFromInline package var isCertain: Bool
+    /// Where its fixed section begins (RowCodec.swift); 0 if it cannot be read here.
+    @usableFromInline var fixedOffset: UInt8
+  }
+  package typealias Rows = UnsafeBufferPointer<UnsafeRawBufferPointer>
+
+  private struct Join {
+    let column: RowLayout.Column
+    let filter: KeyFilter
+    /// For so many batches it is not tried, since it has held back next to nothing.
+    var rest = 0
   }
 
-  private struct Test {
-    var storage: StorageClass
-    /// In the row's fixed section.
-    var offset: Int
-    /// The outcomes that pass, as `Intrinsic.Comparison.mask` has them, with the column on the left.
-    var mask: UInt8
-    /// From 0; -1: `bound` is a constant.
-    var parameter: Int
-    var bound: Int64
-  }
-
-  private let tests: UnsafeMutableBufferPointer<Test>
+  private var tests: [SieveTest] = []
+  private var joins: [Join] = []
+  /// The bounds of one test after another, and what keeps the constants among them.
+  private var bounds: [Value] = []
+  private let constants: ConstantPool?
+  private var parameters: [(bound: Int, number: Int)] = []
   /// The condition has no other parts.
-  private let isWhole: Bool
-  private let columnCount: Int
-  private let fixedSizeBytes: Int
+  private var isWhole = true
+  /// The tested columns among the bits of a row's nulls; nil where some lie beyond the first word.
+  private var testedColumns: UInt32? = 0
+  private let shape: SievedRow.Shape
   @usableFromInline var passed = unsafe UnsafeMutableBufferPointer<Passed>(start: nil, count: 0)
 
   /// - Parameter base: the number that the table's first column has in `condition`.
   package init(_ condition: TypedExpression?, _ layout: RowLayout, base: Int) {
+    shape = SievedRow.Shape(layout)
     var parts = condition.map { [$0] } ?? []
-    var found: [Test] = []
-    var hasOthers = false
+    var (quick, slow) = ([SieveTest](), [SieveTest]())
     while let part = parts.popLast() {
       if case .and(let more) = part.node {
-        parts += more
-      } else if let test = Self.test(part, layout, base) {
-        found.append(test)
+        parts += more.reversed()
+      } else if let test = SieveTest(part, layout, base: base) {
+        if test.column.isVariable { slow.append(test) } else { quick.append(test) }
       } else {
-        hasOthers = true
+        isWhole = false
       }
     }
-    unsafe tests = .allocate(capacity: found.count)
-    _ = unsafe tests.initialize(fromContentsOf: found)
-    isWhole = !hasOthers
-    columnCount = layout.count
-    fixedSizeBytes = Int(layout.fixedPrefix[layout.count])
-  }
-
-  deinit {
-    unsafe tests.deallocate()
-    unsafe passed.deallocate()
-  }
-
-  private static func test(_ part: TypedExpression, _ layout: RowLayout, _ base: Int) -> Test? {
-    guard case .call(let function, let sides) = part.node, sides.count == 2,
-      case .compare(let comparison, .int) = function.intrinsic
-    else { return nil }
-    var (left, right, mask) = (sides[0].node, sides[1].node, comparison.mask)
-    if case .column = right {
-      swap(&left, &right)
-      mask = mask & 0b010 | mask >> 2 | (mask & 1) << 2
+    tests = quick + slow
+    let given = tests.flatMap(\.bounds)
+    let pool = given.isEmpty ? nil : ConstantPool(given.map { $0.constantValue ?? .null })
+    constants = pool
+    for (index, bound) in given.enumerated() {
+      bounds.append(pool?[index] ?? .null)
+      if case .parameter(let number) = bound.node { parameters.append((index, number)) }
     }
-    guard case .column(let number) = left, layout.columns.indices.contains(number - base) else { return nil }
-    let column = layout.columns[number - base]
-    guard [.int16, .int32, .int64].contains(column.storage) else { return nil }
-    var test = Test(storage: column.storage, offset: Int(column.place), mask: mask, parameter: -1, bound: 0)
-    switch right {
-    case .constant(.int(let value)): test.bound = value
-    case .parameter(let number): test.parameter = number - 1
-    default: return nil
-    }
-    return test
+    let places = tests.flatMap(\.places)
+    testedColumns = places.contains { $0 >= UInt32.bitWidth } ? nil : places.reduce(0) { $0 | 1 << $1 }
   }
 
-  /// The condition has no comparison that it could try.
-  package var isEmpty: Bool { unsafe tests.isEmpty }
+  deinit { unsafe passed.deallocate() }
+
+  /// Holds back rows whose column at `place` the filter does not have, too; false if that cannot be.
+  package mutating func add(_ filter: KeyFilter, of place: Int, _ layout: RowLayout) -> Bool {
+    let column = layout.columns[place]
+    guard filter.isOfBytes ? column.isBytes : column.isWholeNumber else { return false }
+    joins.append(Join(column: column, filter: filter))
+    return true
+  }
+
+  /// There is nothing that it could try.
+  package var isEmpty: Bool { tests.isEmpty && joins.isEmpty }
 
   /// The rows that the last `sift` has let through, in their order.
   @inlinable package subscript(_ index: Int) -> Passed { unsafe passed[index] }
 
   /// Tries up to 65,535 rows, and returns how many it lets through.
-  @unsafe package mutating func sift(
-    _ rows: UnsafeBufferPointer<UnsafeRawBufferPointer>, _ context: borrowing EvaluationContext
-  ) -> Int {
+  @unsafe package mutating func sift(_ rows: Rows, _ context: borrowing EvaluationContext) -> Int {
     precondition(rows.count <= Int(UInt16.max))
     if unsafe rows.count > passed.count {
       unsafe passed.deallocate()
       unsafe passed = .allocate(capacity: rows.count)
     }
     let isBound = bind(context)
-    let (tests, passed, isWhole) = unsafe (tests, passed, isWhole)
-    let (columnCount, fixedSizeBytes) = (columnCount, fixedSizeBytes)
-    var count = 0
-    for place in rows.indices {
-      let row = unsafe rows[place]
-      var passes: UInt8 = 1
-      var isCertain = false
-      if isBound, let (start, hasNull) = unsafe Self.fixedSection(row, columnCount, fixedSizeBytes) {
-        // A null lies there as zero: where that passes, the row is not certain.
-        for index in tests.indices { passes &= unsafe Self.outcome(tests[index], start) }
-        isCertain = isWhole && !hasNull
-      }
-      unsafe passed[count] = Passed(place: UInt16(truncatingIfNeeded: place), isCertain: isCertain)
-      count &+= Int(passes)
+    unsafe begin(rows, mayBeCertain: isWhole && isBound)
+    var count = rows.count
+    for index in joins.indices { count = unsafe sift(rows, count, byJoin: index) }
+    guard isBound else { return count }
+    var first = 0
+    for index in tests.indices where count > 0 {
+      let end = first + tests[index].bounds.count
+      count = unsafe sift(rows, count, by: tests[index], first..<end)
+      first = end
     }
     return count
   }
 
-  /// Takes over the parameters; false where one is null or missing, of which the evaluator knows what follows.
-  private func bind(_ context: borrowing EvaluationContext) -> Bool {
-    for index in unsafe tests.indices {
-      let parameter = unsafe tests[index].parameter
-      guard parameter >= 0 else { continue }
-      guard parameter < context.parameterCount, unsafe !context.parameters[parameter].isNull else { return false }
-      unsafe tests[index].bound = context.parameters[parameter].int
+  /// Takes over the parameters; false where a bound is null or missing, of which the evaluator knows what follows.
+  private mutating func bind(_ context: borrowing EvaluationContext) -> Bool {
+    for (bound, number) in parameters {
+      bounds[bound] = number <= context.parameterCount ? unsafe context.parameters[number - 1] : .null
     }
-    return true
+    return !bounds.contains { $0.isNull }
   }
 
-  /// Where the fixed section begins (RowCodec.swift) of a row that has all columns, abridged or not.
-  @inline(__always)
-  private static func fixedSection(
-    _ row: UnsafeRawBufferPointer, _ columnCount: Int, _ sizeBytes: Int
-  ) -> (start: UnsafeRawPointer, hasNull: Bool)? {
-    guard row.count >= 3, let start = row.baseAddress else { return nil }
-    let flags = unsafe start.load(as: UInt8.self)
-    let stored = Int(UInt16(littleEndian: unsafe start.loadUnaligned(fromByteOffset: 1, as: UInt16.self)))
-    let offset = 3 &+ Int(flags >> 4 & 1) &* ((columnCount &+ 7) >> 3)
-    guard flags & 0x8f == 1, stored == columnCount, offset &+ sizeBytes <= row.count else { return nil }
-    return unsafe (start + offset, flags & 0x10 != 0)
+  /// Lets all rows through.
+  private func begin(_ rows: Rows, mayBeCertain: Bool) {
+    let (passed, shape, tested) = unsafe (passed, shape, testedColumns)
+    for place in rows.indices {
+      let (offset, hasNull) = unsafe shape.header(of: rows[place], tested)
+      unsafe passed[place] = Passed(
+        place: UInt16(truncatingIfNeeded: place), isCertain: mayBeCertain && !hasNull, fixedOffset: offset)
+    }
   }
 
-  /// In its lowest bit, whether the row passes.
+  /// Keeps those of the first `count` passed rows of which `passes` is true, or nil for not known. A null lies there as zero, or
+  /// without bytes: where that passes, the row is not certain anyway.
   @inline(__always)
-  private static func outcome(_ test: Test, _ fixed: UnsafeRawPointer) -> UInt8 {
-    let place = unsafe fixed + test.offset
-    let value: Int64 =
-      switch test.storage {
-      case .int32: Int64(Int32(littleEndian: unsafe place.loadUnaligned(as: Int32.self)))
-      case .int16: Int64(Int16(littleEndian: unsafe place.loadUnaligned(as: Int16.self)))
-      default: Int64(littleEndian: unsafe place.loadUnaligned(as: Int64.self))
+  private func keep(_ rows: Rows, _ count: Int, where passes: (SievedRow) -> Bool?) -> Int {
+    let (passed, shape) = unsafe (passed, shape)
+    var kept = 0
+    for index in 0..<count {
+      var entry = unsafe passed[index]
+      var step = 1
+      if entry.fixedOffset != 0,
+        let outcome = unsafe passes(SievedRow(rows[Int(entry.place)], fixedOffset: Int(entry.fixedOffset), shape))
+      {
+        step = outcome ? 1 : 0
+      } else {
+        entry.isCertain = false
       }
-    return test.mask &>> ((value >= test.bound ? 1 : 0) &+ (value > test.bound ? 1 : 0) as UInt8)
+      unsafe passed[kept] = entry
+      kept &+= step
+    }
+    return kept
+  }
+
+  private mutating func sift(_ rows: Rows, _ count: Int, byJoin index: Int) -> Int {
+    joins[index].rest -= 1
+    guard joins[index].rest < 0, let bits = joins[index].filter.bits else { return count }
+    let column = joins[index].column
+    let kept =
+      column.isWholeNumber
+      ? unsafe keep(rows, count) { bits.mayContain($0.number(column)) }
+      : unsafe keep(rows, count) { row in row.bytes(column).map { bits.mayContain($0) } }
+    joins[index].rest = count - kept < count / 16 ? 8 : 0
+    return kept
+  }
+
+  private func sift(_ rows: Rows, _ count: Int, by test: borrowing SieveTest, _ own: Range<Int>) -> Int {
+    let (column, mask, bounds) = (test.column, test.mask, bounds)
+    @inline(__always) func holds(_ a: Int64, _ b: Int64) -> Bool {
+      mask &>> ((a >= b ? 1 : 0) &+ (a > b ? 1 : 0) as UInt8) & 1 != 0
+    }
+    switch test.kind {
+    case .number:
+      let bound = bounds[own.lowerBound].int
+      return unsafe keep(rows, count) { holds($0.number(column), bound) }
+    case .columns(let other): return unsafe keep(rows, count) { holds($0.number(column), $0.number(other)) }
+    case .bytes:
+      return unsafe keep(rows, count) { row in
+        guard let bytes = row.bytes(column) else { return nil }
+        for index in own where bounds[index].bytes.count == bytes.count {
+          let bound = bounds[index].bytes
+          if bytes.count == 0 || bytes[0] == bound[0] && bytes.equals(bound) { return holds(0, 0) }
+        }
+        return holds(0, 1)
+      }
+    case .numeric:
+      var bound = bounds[own.lowerBound]
+      return unsafe keep(rows, count) { row in
+        guard let bytes = row.bytes(column), bytes.count > 0, let value = try? NumericCodec.unpack(bytes) else {
+          return nil
+        }
+        if value.scale > bound.scale { bound = Self.numeric(bound, scale: value.displayScale) }
+        return holds(Int64(Numeric.compare(value, bound)), 0)
+      }
+    }
+  }
+
+  /// The same number with more decimals, if it stays small: those of one scale compare as integers.
+  private static func numeric(_ value: Value, scale: Int) -> Value {
+    guard value.isFiniteSmallNumeric else { return value }
+    let (mantissa, overflow) = value.mantissa.multipliedReportingOverflow(
+      by: Numeric.powers64[scale - value.displayScale])
+    return overflow ? value : Value(mantissa: mantissa, scale: scale)
+  }
+}
+
+/// An encoded row that has all columns, abridged or not.
+@safe private struct SievedRow {
+  struct Shape {
+    let columnCount: Int
+    let fixedSizeBytes: Int
+    /// With narrow ends.
+    let dataOffset: Int
+
+    init(_ layout: RowLayout) {
+      columnCount = layout.count
+      fixedSizeBytes = Int(layout.fixedPrefix[layout.count])
+      dataOffset = fixedSizeBytes + 2 * Int(layout.variablePrefix[layout.count])
+    }
+
+    /// `Passed.fixedOffset`, and whether one of `columns` may be null.
+    @inline(__always)
+    func header(of row: UnsafeRawBufferPointer, _ columns: UInt32?) -> (offset: UInt8, hasNull: Bool) {
+      guard row.count >= 3, let start = row.baseAddress else { return (0, true) }
+      let flags = unsafe start.load(as: UInt8.self)
+      let stored = Int(UInt16(littleEndian: unsafe start.loadUnaligned(fromByteOffset: 1, as: UInt16.self)))
+      let hasBitmap = flags >> 4 & 1
+      let offset = 3 &+ Int(hasBitmap) &* ((columnCount &+ 7) >> 3)
+      guard flags & 0x8f == 1, stored == columnCount, offset &+ dataOffset <= row.count, offset <= UInt8.max else {
+        return (0, true)
+      }
+      var nulls: UInt32 = 1
+      if let columns, row.count >= 7 {
+        nulls = UInt32(littleEndian: unsafe start.loadUnaligned(fromByteOffset: 3, as: UInt32.self)) & columns
+      }
+      return (UInt8(truncatingIfNeeded: offset), nulls &* UInt32(hasBitmap) != 0)
+    }
+  }
+
+  private let row: UnsafeRawBufferPointer
+  private let fixedOffset: Int
+  private let shape: Shape
+
+  /// Of a row for which `Shape.header` has given that offset.
+  @unsafe @inline(__always)
+  init(_ row: UnsafeRawBufferPointer, fixedOffset: Int, _ shape: Shape) {
+    unsafe self.row = row
+    (self.fixedOffset, self.shape) = (fixedOffset, shape)
+  }
+
+  @inline(__always) private var fixed: UnsafeRawPointer { unsafe row.baseAddress.unsafelyUnwrapped + fixedOffset }
+
+  @inline(__always)
+  func number(_ column: RowLayout.Column) -> Int64 {
+    let place = unsafe fixed + Int(column.place)
+    if column.storage == .int32 { return Int64(Int32(littleEndian: unsafe place.loadUnaligned(as: Int32.self))) }
+    if column.storage == .int64 { return Int64(littleEndian: unsafe place.loadUnaligned(as: Int64.self)) }
+    if column.storage == .int16 { return Int64(Int16(littleEndian: unsafe place.loadUnaligned(as: Int16.self))) }
+    return unsafe place.load(as: UInt8.self) != 0 ? 1 : 0
+  }
+
+  /// Nil for a variable column of a row that is abridged, has wide ends, or is damaged.
+  @inline(__always)
+  func bytes(_ column: RowLayout.Column) -> Bytes? {
+    guard column.isVariable else { return unsafe Bytes(start: fixed + Int(column.place), count: 16) }
+    let own = unsafe fixed + (shape.fixedSizeBytes &+ 2 &* Int(column.place))
+    let end = Int(UInt16(littleEndian: unsafe own.loadUnaligned(as: UInt16.self)))
+    let start = column.place == 0 ? 0 : Int(UInt16(littleEndian: unsafe (own - 2).loadUnaligned(as: UInt16.self)))
+    guard unsafe row[0] & 0x60 == 0, start <= end, unsafe fixedOffset &+ shape.dataOffset &+ end <= row.count else {
+      return nil
+    }
+    return unsafe Bytes(start: fixed + (shape.dataOffset &+ start), count: end &- start)
   }
 }

@@ -3,8 +3,7 @@ import Testing
 import Values
 
 @Suite struct RowSieveTests {
-  private static let types: [SQLType] = [.int2, .text, .int4, .bool, .int8, .int4, .float8, .int8, .int2]
-  private static let numbered = [0, 2, 4, 5, 7, 8]
+  private static let types: [SQLType] = [.int2, .text, .int4, .bool, .int8, .numeric, .text, .uuid, .int4, .int2]
   private static let base = 3
 
   private static func number(_ type: SQLType, _ dice: inout Dice) -> Int64 {
@@ -14,9 +13,44 @@ import Values
 
   private static func value(_ type: SQLType, _ dice: inout Dice, _ arena: Arena) -> Value {
     if Int.random(in: 0..<20, using: &dice) == 0 { return .sqlNull }
-    if type == .text { return Value(arena.copy("some")) }
-    if type == .bool { return Value(Bool.random(using: &dice)) }
-    return type == .float8 ? Value(0.5) : Value(number(type, &dice))
+    return datum(type, &dice).value(in: arena)
+  }
+
+  private static func datum(_ type: SQLType, _ dice: inout Dice) -> Datum {
+    let arena = Arena()
+    defer { withExtendedLifetime(arena) {} }
+    switch type.id {
+    case .bool: return .bool(Bool.random(using: &dice))
+    case .uuid:
+      return Datum(Value(arena.copy(Array(repeating: 0, count: 15) + [UInt8.random(in: 0...2, using: &dice)])))
+    case .text:
+      let isLong = Int.random(in: 0..<100, using: &dice) == 0
+      let text = isLong ? String(repeating: "a", count: 65537) : ["", "a", "ab", "ac"].randomElement(using: &dice)!
+      return Datum(Value(arena.copy(text)))
+    case .numeric:
+      let numbers = [(0, 0), (1, 0), (100, 2), (-15, 1), (1, 18), (Int64.max, 0)].map { Value(mantissa: $0, scale: $1) }
+      return Datum((numbers + [.numericNaN, Numeric.fromInt(.min, arena)]).randomElement(using: &dice)!)
+    default: return .int(number(type, &dice))
+    }
+  }
+
+  private static func comparison(_ dice: inout Dice, _ resolver: Resolver) throws -> TypedExpression {
+    let place = types.indices.randomElement(using: &dice)!
+    let (type, choice) = (types[place], Int.random(in: 0..<4, using: &dice))
+    let column = TypedExpression.column(base + place, type)
+    if type == .bool, choice < 2 { return choice == 0 ? column : TypedExpression(.not(column), .bool) }
+    var other = TypedExpression.constant(datum(type, &dice), type)
+    if type == .text, choice < 2, case .call(let equal, _) = try resolver.operatorCall("=", column, other, at: nil).node
+    {
+      let last = TypedExpression.constant(Bool.random(using: &dice) ? .null : datum(type, &dice), type)
+      return TypedExpression(.inList(column, [other, last], comparison: equal, negated: choice == 0), .bool)
+    }
+    if ValueOrder(type.id)?.kind == .int, choice < 2 {
+      other = choice == 0 ? TypedExpression(.parameter(1), .int8) : .column(base + 2, .int4)
+    }
+    let sides = [column, other].shuffled(using: &dice)
+    return try resolver.operatorCall(
+      ["=", "<>", "<", "<=", ">", ">="].randomElement(using: &dice)!, sides[0], sides[1], at: nil)
   }
 
   /// What the sieve lets through.
@@ -39,17 +73,10 @@ import Values
     defer { parameter.deallocate() }
     evaluator.context.setParameters(parameter, count: 1)
     var (heldBack, certain) = (0, 0)
-    for round in 0..<400 {
-      var parts = try (0..<Int.random(in: 1...3, using: &dice)).map { _ in
-        let place = Self.numbered.randomElement(using: &dice)!
-        let other: TypedExpression =
-          Int.random(in: 0..<4, using: &dice) == 0
-          ? TypedExpression(.parameter(1), .int8) : .constant(.int(Self.number(Self.types[place], &dice)), .int8)
-        let sides = [.column(Self.base + place, Self.types[place]), other].shuffled(using: &dice)
-        let symbol = ["=", "<>", "<", "<=", ">", ">="].randomElement(using: &dice)!
-        return try evaluator.resolver.operatorCall(symbol, sides[0], sides[1], at: nil)
+    for round in 0..<800 {
+      let parts = try (0..<Int.random(in: 1...3, using: &dice)).map { _ in
+        try Self.comparison(&dice, evaluator.resolver)
       }
-      if round % 3 == 0 { parts.append(.column(Self.base + 3, .bool)) }
       let condition = TypedExpression(.and(parts), .bool)
       parameter.initialize(to: Self.value(.int8, &dice, evaluator.arena))
       let rows = try (0..<Int.random(in: 0...60, using: &dice)).map { index in
@@ -70,7 +97,30 @@ import Values
         try #require(holds ? found != nil : found?.isCertain != true, "seed \(seed), round \(round), row \(place)")
       }
     }
-    #expect(heldBack > 4000 && certain > 500)
+    #expect(heldBack > 8000 && certain > 1000)
+  }
+
+  @Test(
+    arguments: [[], [0], [-3, 60, 61, 124], [.min, .max], [.max - 63, .max], (0..<100).map { $0 << 40 }] as [[Int64]])
+  func letsTheKeysOfAJoinThroughAndFewOthers(_ keys: [Int64]) throws {
+    let evaluator = Evaluator()
+    let layout = RowLayout(types: [.int8, .text])
+    let others = Set(keys.flatMap { [$0 &- 1, $0 &+ 1] } + (-200...200)).subtracting(keys).sorted()
+    let values = (keys + others).map { [Value($0), Value(evaluator.arena.copy("\($0)"))] }
+    let rows = try values.map { row in
+      var buffer = ByteBuffer()
+      try layout.encode(row, into: &buffer)
+      return evaluator.arena.copy(buffer.bytes)
+    }
+    for (place, type) in layout.types.enumerated() {
+      let filter = try #require(ValueOrder(type.id).flatMap(KeyFilter.init))
+      var sieve = RowSieve(nil, layout, base: 0)
+      _ = sieve.add(filter, of: place, layout)
+      #expect(Self.sift(rows, &sieve, evaluator.context).count == rows.count)
+      filter.fill(count: keys.count) { values[$0][place] }
+      let passed = Self.sift(rows, &sieve, evaluator.context).map { Int($0.place) }
+      #expect(passed.starts(with: keys.indices) && passed.count <= keys.count + others.count / 8)
+    }
   }
 
   /// Whoever decodes them says that they are damaged.

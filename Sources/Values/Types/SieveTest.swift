@@ -1,0 +1,80 @@
+/// A part of a condition that `RowSieve` can try on encoded rows.
+struct SieveTest {
+  enum Kind {
+    /// A whole number or Boolean, and a bound.
+    case number
+    /// Two whole numbers of the row.
+    case columns(RowLayout.Column)
+    /// Bytes that are among the bounds, or are not.
+    case bytes
+    case numeric
+  }
+  /// Longer lists are quicker hashed.
+  private static let mostBounds = 8
+
+  let kind: Kind
+  let column: RowLayout.Column
+  /// Of the columns that it reads.
+  let places: [Int]
+  /// The outcomes that pass, as `Intrinsic.Comparison.mask` has them, with the column on the left.
+  let mask: UInt8
+  /// Constants and parameters.
+  let bounds: [TypedExpression]
+
+  /// - Parameter base: the number that the table's first column has in `part`.
+  init?(_ part: TypedExpression, _ layout: RowLayout, base: Int) {
+    func place(_ side: TypedExpression) -> Int? {
+      guard case .column(let number) = side.unlabelled.node, layout.columns.indices.contains(number - base) else {
+        return nil
+      }
+      return number - base
+    }
+    guard case (var subject, var others, var mask, let operand)? = Self.comparison(part) else { return nil }
+    if others.count == 1, place(subject) == nil {
+      swap(&subject, &others[0])
+      mask = mask & 0b010 | mask >> 2 | (mask & 1) << 2
+    }
+    guard let own = place(subject) else { return nil }
+    (column, self.mask) = (layout.columns[own], mask)
+    if operand == .int, column.isWholeNumber, let other = place(others[0]), layout.columns[other].isWholeNumber {
+      (kind, places, bounds) = (.columns(layout.columns[other]), [own, other], [])
+      return
+    }
+    (places, bounds) = ([own], others.map(\.unlabelled))
+    guard bounds.allSatisfy(\.isBound) else { return nil }
+    switch operand {
+    case .int where column.isWholeNumber, .bool where column.storage == .bool: kind = .number
+    case .text where column.isBytes && (mask == 0b010 || mask == 0b101): kind = .bytes
+    case .numeric where column.storage == .numeric: kind = .numeric
+    default: return nil
+    }
+  }
+
+  private static func comparison(_ part: TypedExpression)
+    -> (TypedExpression, [TypedExpression], mask: UInt8, Intrinsic.Operand)?
+  {
+    switch part.node {
+    case .column: return (part, [.bool(true)], 0b010, .bool)
+    case .not(let inner): return (inner, [.bool(false)], 0b010, .bool)
+    case .call(let function, let sides) where sides.count == 2:
+      guard case .compare(let comparison, let operand) = function.intrinsic else { return nil }
+      return (sides[0], [sides[1]], comparison.mask, operand)
+    case .inList(let subject, let list, let function, let isNegated) where 1...mostBounds ~= list.count:
+      return function.intrinsic == .compare(.equal, .text) ? (subject, list, isNegated ? 0b101 : 0b010, .text) : nil
+    default: return nil
+    }
+  }
+}
+
+extension TypedExpression {
+  fileprivate var unlabelled: TypedExpression {
+    if case .cast(let inner, .relabel) = node { inner.unlabelled } else { self }
+  }
+
+  fileprivate var isBound: Bool { if case .parameter = node { true } else { constantValue != nil } }
+}
+
+extension RowLayout.Column {
+  var isWholeNumber: Bool { storage == .int16 || storage == .int32 || storage == .int64 }
+  var isBytes: Bool { storage == .variable || storage == .fixed16 }
+}
