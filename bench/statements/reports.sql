@@ -152,3 +152,9 @@ SELECT count(*) FROM visit WHERE (shop, guest) NOT IN (SELECT shop, nullif(guest
 
 -- 41 a join within each shop, by a list
 SELECT count(*) FROM visit a JOIN visit b ON b.shop = a.shop AND b.id = ANY (ARRAY[a.id, a.guest]) WHERE a.id < 20000;
+
+-- 42 few rows with what belongs to them, without an index
+SELECT count(*), count(v.detail) FROM tariff t LEFT JOIN visit v ON v.code = md5(t.id::text);
+
+-- 43 the first rows of an order whose first key has one value in most
+SELECT id, code, detail FROM visit ORDER BY shop = 3, spent, id LIMIT 10;

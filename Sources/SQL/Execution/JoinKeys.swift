@@ -51,10 +51,12 @@ struct JoinKeys {
     case .distinct(_, let keys, _, _): return among(keys)
     case .window(let window, _, _): return among(window.partition)
     case .nestedLoop(let kind, _, _, _, _) where input == 0 || kind == .inner: return self
+    // A row that is left out must not leave its partners alone, where those would then come out.
     case .hashJoin(let kind, _, _, _, _, let keptSlots, _) where input == 0 && !kind.givesLoneRightRows:
       return moved { keptSlots.contains($0) ? nil : $0 }
     case .hashJoin(let kind, _, let kept, let keys, _, let keptSlots, _)
     where input == 1 && !kind.givesLoneLeftRows && !kept.isSteady:
+      // What is wanted of a key is wanted of the one that equals it.
       return moved { slot in
         keptSlots.contains(slot) ? slot : keys.first { $0.probe.columnSlot == slot }?.build.columnSlot
       }

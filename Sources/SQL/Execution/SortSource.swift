@@ -47,6 +47,11 @@ struct SortLayout {
     return 0
   }
 
+  /// A file for sorted runs of rows like those of `store`.
+  func runs(of store: RowStore, _ state: ExecutionState) throws(SQLError) -> SpilledRuns {
+    try SpilledRuns(state.services.temporaryFile(), orders, columns: columns, width: store.width)
+  }
+
   /// The rows of `store` in order; equal ones stay in the order in which they came.
   func sorted(_ store: RowStore) throws(SQLError) -> [Int32] {
     try RowOrder.sorted(store, by: orders, columns: columns) { compare(store, $0, $1) }
@@ -143,10 +148,7 @@ final class SortSource: EvaluatingSource {
   }
 
   private func spill() throws(SQLError) {
-    if runs == nil {
-      runs = try SpilledRuns(
-        state.services.temporaryFile(), layout.orders, columns: layout.columns, width: store.width)
-    }
+    if runs == nil { runs = try layout.runs(of: store, state) }
     try runs!.add(store, try layout.sorted(store))
     store.removeAll()
   }
@@ -182,148 +184,5 @@ final class SortSource: EvaluatingSource {
       runs.map { ("external merge", "Disk", Int(clamping: $0.sizeBytes)) } ?? ("quicksort", "Memory", store.usedBytes)
     report = "Sort Method: \(method)  \(space): \(max(1, bytes >> 10))kB"
     if presorted > 0 { report? += "  Parts: \(parts)" }
-  }
-}
-
-/// The first rows of an order: a heap of as many as are wanted, the last of them on top.
-final class TopNSource: EvaluatingSource {
-  private let input: RowSource
-  private let layout: SortLayout
-  private let saved: [FrameSlot]
-  private let count: CompiledExpression
-  private let offset: CompiledExpression?
-  private var store: RowStore
-  private var heap: [Int32] = []
-  private var sequence: [Int] = []
-  private var position = 0
-  private var wanted = 0
-  private var isFilled = false
-  private let firstKey: (expression: CompiledExpression, order: KeyOrder)
-
-  init(
-    _ state: ExecutionState, _ input: RowSource, _ keys: [SortKey], _ saved: [FrameSlot], count: TypedExpression,
-    offset: TypedExpression?
-  ) throws(SQLError) {
-    self.input = input
-    self.saved = saved
-    layout = try SortLayout(keys, saved: saved)
-    self.count = try CompiledExpression(count)
-    self.offset = try offset.map { (e) throws(SQLError) in try CompiledExpression(e) }
-    store = RowStore(width: layout.computedCount + saved.count, limitBytes: state.services.workMemoryBytes)
-    firstKey = (layout.expressions[0], layout.orders[0])
-    super.init(state)
-  }
-
-  override func open() throws(SQLError) {
-    refresh()
-    store = RowStore(width: store.width, limitBytes: store.limitBytes)
-    heap = []
-    sequence = []
-    position = 0
-    isFilled = false
-    arena.reset()
-    let n = unsafe try LimitSource.number(count, "LIMIT", frame, &context) ?? .max
-    let skip = unsafe try LimitSource.number(offset, "OFFSET", frame, &context) ?? 0
-    let (sum, overflow) = n.addingReportingOverflow(skip)
-    wanted = overflow ? .max : Int(sum)
-    try input.open()
-  }
-
-  /// Whether kept row `a` comes after `b`.
-  private func isAfter(_ a: Int32, _ b: Int32) -> Bool {
-    let result = layout.compare(store, Int(a), Int(b))
-    return result == 0 ? sequence[Int(a)] > sequence[Int(b)] : result > 0
-  }
-
-  private func fill() throws(SQLError) {
-    isFilled = true
-    var arrived = 0
-    while wanted > 0, try input.next() {
-      arena.reset()
-      arrived += 1
-      try tick()
-      if heap.count < wanted {
-        unsafe try layout.append(store, frame, saved, &context)
-        sequence.append(arrived)
-        heap.append(Int32(store.count - 1))
-        siftUp(heap.count - 1)
-        if store.isCheckDue {
-          try state.services.checkInterrupt()
-          try store.checkLimit("ORDER BY with LIMIT")
-        }
-        continue
-      }
-      let top = Int(heap[0])
-      // Nearly every row is refused by its first key.
-      let value = unsafe try firstKey.expression.value(frame, &context)
-      let first = firstKey.order.compare(value, store.value(top, layout.columns[0]))
-      if first > 0 { continue }
-      try replaceTop(arrived)
-    }
-    finish(input)
-    try heap.sortUnlessStopped { isAfter($1, $0) }
-  }
-
-  /// Puts the frame's row in the place of the heap's top if it comes before it.
-  private func replaceTop(_ arrived: Int) throws(SQLError) {
-    unsafe try layout.append(store, frame, saved, &context)
-    sequence.append(arrived)
-    let row = Int32(store.count - 1)
-    guard isAfter(heap[0], row) else {
-      store.dropLast()
-      sequence.removeLast()
-      return
-    }
-    heap[0] = row
-    siftDown(0)
-    // Rows that left the heap stay in the store until they are many.
-    if store.count > 4 * wanted + 1024 { compact() }
-  }
-
-  private func compact() {
-    let fresh = RowStore(width: store.width, limitBytes: store.limitBytes)
-    var kept: [Int] = []
-    for (index, row) in heap.enumerated() {
-      let target = fresh.addRow()
-      for column in 0..<store.width { fresh.set(target, column, store.value(Int(row), column)) }
-      kept.append(sequence[Int(row)])
-      heap[index] = Int32(target)
-    }
-    store = fresh
-    sequence = kept
-  }
-
-  private func siftUp(_ start: Int) {
-    var child = start
-    while child > 0 {
-      let parent = (child - 1) / 2
-      guard isAfter(heap[child], heap[parent]) else { return }
-      heap.swapAt(child, parent)
-      child = parent
-    }
-  }
-  private func siftDown(_ start: Int) {
-    var parent = start
-    while true {
-      var child = 2 * parent + 1
-      guard child < heap.count else { return }
-      if child + 1 < heap.count, isAfter(heap[child + 1], heap[child]) { child += 1 }
-      guard isAfter(heap[child], heap[parent]) else { return }
-      heap.swapAt(child, parent)
-      parent = child
-    }
-  }
-
-  override func next() throws(SQLError) -> Bool {
-    if !isFilled { try fill() }
-    guard position < heap.count else { return false }
-    store.load(Int(heap[position]), frame, saved, from: layout.computedCount)
-    position += 1
-    return true
-  }
-  override func close() {
-    input.close()
-    heap = []
-    sequence = []
   }
 }

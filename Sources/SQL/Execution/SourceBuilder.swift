@@ -27,7 +27,7 @@ struct SourceBuilder {
 
   private func make(_ node: PlanNode) throws(SQLError) -> RowSource {
     try StackGuard.check()
-    func build(_ input: PlanNode, _ place: Int = 0) throws(SQLError) -> RowSource {
+    func source(of input: PlanNode, _ place: Int = 0) throws(SQLError) -> RowSource {
       try below(node, place).build(input)
     }
     switch node.kind {
@@ -51,7 +51,7 @@ struct SourceBuilder {
       return scan
     case .members(let plan):
       var inputs: [RowSource] = []
-      for part in plan.parts { inputs.append(try build(part.plan)) }
+      for part in plan.parts { inputs.append(try source(of: part.plan, inputs.count)) }
       return plan.order.isEmpty
         ? try AppendedMembersSource(state, plan, inputs) : try MergedMembersSource(state, plan, inputs)
     case .system(let scan): return try SystemSource(state, scan)
@@ -60,48 +60,48 @@ struct SourceBuilder {
     case .function(let function): return try FunctionSource(state, function, input: nil)
     case .filter(let input, let condition):
       if let sampled = try BlockSampleSource.make(self, input, condition) { return sampled }
-      return try FilterSource(state, try build(input), condition)
-    case .gate(let input, let condition): return try GateSource(state, try build(input), condition)
-    case .project(let input, let items): return try ProjectSource(state, try build(input), items)
-    case .projectSet(let input, let function): return try FunctionSource(state, function, input: try build(input))
+      return try FilterSource(state, try source(of: input), condition)
+    case .gate(let input, let condition): return try GateSource(state, try source(of: input), condition)
+    case .project(let input, let items): return try ProjectSource(state, try source(of: input), items)
+    case .projectSet(let input, let function): return try FunctionSource(state, function, input: try source(of: input))
     case .nestedLoop(let kind, let outer, let inner, let condition, let innerSlots):
-      return try NestedLoopSource(state, kind, try build(outer), try build(inner, 1), condition, innerSlots)
+      return try NestedLoopSource(state, kind, try source(of: outer), try source(of: inner, 1), condition, innerSlots)
     case .hashJoin(let kind, let probe, let kept, let keys, let condition, let buildSlots, let probeSlots):
       var probing = below(node, 0)
       let own = node.maySpareRows ? keys.enumerated().compactMap { JoinKey($1, place: $0) } : []
       for key in own { probing.joinKeys.add(key, for: keys[key.place].probe) }
       let join = try HashJoinSource(
-        state, kind, try probing.build(probe), try build(kept, 1), keys, condition, buildSlots, probeSlots,
+        state, kind, try probing.build(probe), try source(of: kept, 1), keys, condition, buildSlots, probeSlots,
         isSteady: kept.isSteady)
       if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
       return join
     case .materialize(let input, let slots):
-      return MaterializeSource(state, try build(input), slots, isSteady: input.isSteady)
-    case .memoize(let input, let plan): return MemoizeSource(state, try build(input), plan)
+      return MaterializeSource(state, try source(of: input), slots, isSteady: input.isSteady)
+    case .memoize(let input, let plan): return MemoizeSource(state, try source(of: input), plan)
     case .aggregate(let aggregate, let input, let strategy):
-      return try AggregateSource(state, aggregate, try build(input), strategy)
+      return try AggregateSource(state, aggregate, try source(of: input), strategy)
     case .window(let window, let input, let saved):
-      if window.onlyCounts { return try RankingSource(state, window, try build(input)) }
-      return try WindowSource(state, window, try build(input), saved)
+      if window.onlyCounts { return try RankingSource(state, window, try source(of: input)) }
+      return try WindowSource(state, window, try source(of: input), saved)
     case .distinct(let input, let keys, let saved, let sorted):
-      return try DistinctSource(state, try build(input), keys, saved, isSorted: sorted)
+      return try DistinctSource(state, try source(of: input), keys, saved, isSorted: sorted)
     case .sort(let input, let keys, let saved, let presorted):
-      return try SortSource(state, try build(input), keys, saved, presorted: presorted)
+      return try SortSource(state, try source(of: input), keys, saved, presorted: presorted)
     case .topN(let input, let keys, let saved, let count, let offset):
-      return try TopNSource(state, try build(input), keys, saved, count: count, offset: offset)
+      return try TopNSource(state, try source(of: input), keys, saved, count: count, offset: offset)
     case .limit(let input, let count, let offset, let ties):
-      return try LimitSource(state, try build(input), count: count, offset: offset, ties: ties)
+      return try LimitSource(state, try source(of: input), count: count, offset: offset, ties: ties)
     case .append(let parts, let slots):
       var inputs: [(input: RowSource, columns: [TypedExpression])] = []
-      for part in parts { inputs.append((try build(part.plan, inputs.count), part.columns)) }
+      for part in parts { inputs.append((try source(of: part.plan, inputs.count), part.columns)) }
       return try AppendSource(state, inputs, slots)
     case .setOperation(let operation, let left, let right):
-      return try SetOperationSource(state, operation, try build(left), try build(right))
+      return try SetOperationSource(state, operation, try source(of: left), try source(of: right, 1))
     case .common(let id, let slots, _): return CommonSource(state, id, slots)
     case .recursive(let recursive, let initial, let step):
-      return try RecursiveSource(state, recursive, try build(initial), try build(step))
+      return try RecursiveSource(state, recursive, try source(of: initial), try source(of: step, 1))
     case .working(let id, let slots): return WorkingSource(state, id, slots)
-    case .lock(let lock, let input): return try LockSource(state, lock, try build(input))
+    case .lock(let lock, let input): return try LockSource(state, lock, try source(of: input))
     }
   }
 }

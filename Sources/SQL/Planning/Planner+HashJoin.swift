@@ -60,6 +60,7 @@ extension Planner {
   }
 
   /// `EXISTS (… b.key = a.key AND b.x > a.x)` is decided by the greatest x of each key. Nil unless that leaves few of the rows.
+  /// It takes the slot of x, so the condition stays as it is; the join may keep nothing else of the side.
   private func extremes(of side: PlanNode, _ own: SlotSet, _ keys: [HashKey], _ rest: TypedExpression?) -> PlanNode? {
     guard side.rows >= Cost.leastRows, var (comparison, subject, other) = rest?.comparison else { return nil }
     if slots(subject).isDisjoint(with: own) { (comparison, subject, other) = (comparison.flipped, other, subject) }

@@ -199,7 +199,7 @@ extension Planner {
     return max(1, min(rows, product))
   }
 
-  /// A heap of a good part of the rows is slower than to sort them all, and cannot go to disk.
+  /// A heap of a good part of the rows is slower than to sort them all.
   private static func suitsHeap(_ wanted: Double, of rows: Double) -> Bool { wanted <= max(5000, rows / 16) }
 
   /// Whether equal keys come together: the first columns of the order are the keys, in any order.

@@ -7,10 +7,7 @@ extension Activation {
 
   func sql(_ piece: Piece, _ into: Step.IntoStep?) throws(SQLError) {
     guard case .statement(let prepared) = try plan(piece), let statement = prepared.statement else { return }
-    if into != nil, !Activation.isOverRows(statement) {
-      try execute(prepared, data, into)
-      return setFound(rowCount > 0)
-    }
+    if into != nil, !Activation.isOverRows(statement) { return try execute(prepared, data, into) }
     try run(prepared, statement, into, text: piece.fragment.text)
   }
 

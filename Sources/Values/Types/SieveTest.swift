@@ -67,6 +67,7 @@ struct SieveTest {
 }
 
 extension TypedExpression {
+  /// Under all casts that keep the bytes, also those to another order: the comparison says how they are compared.
   fileprivate var unlabelled: TypedExpression {
     if case .cast(let inner, .relabel) = node { inner.unlabelled } else { self }
   }

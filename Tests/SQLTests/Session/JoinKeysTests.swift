@@ -50,16 +50,17 @@ import Testing
         let isOn = join.hasSuffix("$")
         let condition =
           "b.k = a.k" + maker.one(["", " AND b.x = a.x", " AND (b.x + a.id) % 40 = 0", " AND b.x > a.id / 6"])
-        func query(_ side: String, _ condition: String) -> String {
-          "SELECT count(*), sum(a.id\(isOn ? " * b.x" : "")), max(a.pad) FROM small a "
+        func query(_ left: String, _ condition: String) -> String {
+          "SELECT count(*), sum(a.id\(isOn ? " * b.x" : "")), max(a.pad) FROM \(left) a "
             + join.replacing("$", with: "(\(side)) b (k, x) \(isOn ? "ON" : "WHERE") \(condition)")
         }
         _ = session.lines("SET work_mem = '\(maker.one(["64kB", "64MB", "64MB"]))'")
-        plans += plan(session, query(side, condition))
-        let found = session.lines(query(side, condition))
+        plans += plan(session, query("small", condition))
+        let found = session.lines(query("small", condition))
         let plain = query(
-          "SELECT * FROM (\(side)) s WHERE random() < 2", condition + " AND (a.id + b.x <> -1) IS NOT FALSE")
-        #expect(found.count > 1 && found == session.lines(plain), "seed \(seed): \(query(side, condition))")
+          "(SELECT * FROM small WHERE random() < 2)", condition + " AND (a.id + b.x <> -1) IS NOT FALSE")
+        if side == Self.sides[0] { #expect(!plan(session, plain).contains(/Right|Join Keys/)) }
+        #expect(found.count > 1 && found == session.lines(plain), "seed \(seed): \(query("small", condition))")
       }
     }
     for part in ["Join Keys: k", "Hash Right Join", "Hash Right Semi Join", "Hash Right Anti Join", "Disk Usage"] {

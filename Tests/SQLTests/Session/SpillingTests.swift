@@ -34,6 +34,9 @@ import Testing
     "SELECT count(DISTINCT v), count(DISTINCT k || '/' || id), sum(DISTINCT n), array_agg(id ORDER BY v, id) FROM a",
     "SELECT k, g, grouping(k, g), count(*), sum(n) FROM a GROUP BY ROLLUP (k, g)",
     "SELECT v, n, count(*) FROM a GROUP BY GROUPING SETS ((v), (n), ()) HAVING count(*) > 1",
+    // A heap that outgrows memory as it fills, or as its rows are replaced; of equal rows the first ones count.
+    "SELECT id, v FROM a ORDER BY g, -k, id LIMIT 2500 OFFSET 7", "SELECT id, v FROM a ORDER BY g LIMIT 2000",
+    "SELECT id, v, n FROM a ORDER BY -id LIMIT 500", "SELECT id, v, n FROM a ORDER BY -id LIMIT 20",
     "SELECT DISTINCT v, n FROM a", "SELECT DISTINCT lower(v) || 'x', k IS NULL FROM a",
     "SELECT count(*) FROM (SELECT DISTINCT ON (v) v, g FROM a) x",
     "SELECT v FROM a UNION SELECT w FROM b", "SELECT k FROM a UNION SELECT k FROM b UNION SELECT g FROM a",

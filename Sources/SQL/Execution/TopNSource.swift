@@ -1,0 +1,178 @@
+internal import Syntax
+internal import Values
+
+/// The first rows of an order: a heap of as many as are wanted, the last of them on top. A heap that outgrows work_mem becomes
+/// a sorted run on disk, and another is begun; the limit above then ends their merge.
+final class TopNSource: EvaluatingSource {
+  private let input: RowSource
+  private let layout: SortLayout
+  private let saved: [FrameSlot]
+  private let count: CompiledExpression
+  private let offset: CompiledExpression?
+  private var store: RowStore
+  private var heap: [Int32] = []
+  private var sequence: [Int] = []
+  private var position = 0
+  private var wanted = 0
+  private var isFilled = false
+  private var runs: SpilledRuns?
+  private var report: String?
+  private let firstKey: (expression: CompiledExpression, order: KeyOrder)
+
+  init(
+    _ state: ExecutionState, _ input: RowSource, _ keys: [SortKey], _ saved: [FrameSlot], count: TypedExpression,
+    offset: TypedExpression?
+  ) throws(SQLError) {
+    self.input = input
+    self.saved = saved
+    layout = try SortLayout(keys, saved: saved)
+    self.count = try CompiledExpression(count)
+    self.offset = try offset.map { (e) throws(SQLError) in try CompiledExpression(e) }
+    store = RowStore(width: layout.computedCount + saved.count, limitBytes: state.services.workMemoryBytes)
+    firstKey = (layout.expressions[0], layout.orders[0])
+    super.init(state)
+  }
+
+  override func open() throws(SQLError) {
+    refresh()
+    emptyHeap()
+    (runs, report) = (nil, nil)
+    position = 0
+    isFilled = false
+    arena.reset()
+    let n = unsafe try LimitSource.number(count, "LIMIT", frame, &context) ?? .max
+    let skip = unsafe try LimitSource.number(offset, "OFFSET", frame, &context) ?? 0
+    let (sum, overflow) = n.addingReportingOverflow(skip)
+    wanted = overflow ? .max : Int(sum)
+    try input.open()
+  }
+
+  /// Whether kept row `a` comes after `b`.
+  private func isAfter(_ a: Int32, _ b: Int32) -> Bool {
+    let result = layout.compare(store, Int(a), Int(b))
+    return result == 0 ? sequence[Int(a)] > sequence[Int(b)] : result > 0
+  }
+
+  private func fill() throws(SQLError) {
+    isFilled = true
+    var arrived = 0
+    while wanted > 0, try input.next() {
+      arena.reset()
+      arrived += 1
+      try tick()
+      if heap.count < wanted {
+        unsafe try layout.append(store, frame, saved, &context)
+        sequence.append(arrived)
+        heap.append(Int32(store.count - 1))
+        siftUp(heap.count - 1)
+        if store.isCheckDue {
+          try state.services.checkInterrupt()
+          if store.isOverLimit { try spill() }
+        }
+        continue
+      }
+      let top = Int(heap[0])
+      // Nearly every row is refused by its first key.
+      let value = unsafe try firstKey.expression.value(frame, &context)
+      let first = firstKey.order.compare(value, store.value(top, layout.columns[0]))
+      guard try first == 0 ? isBefore(byLaterKeys: top) : first < 0 else { continue }
+      try replaceTop(arrived)
+    }
+    finish(input)
+    guard let runs else { return try sortHeap() }
+    if !heap.isEmpty { try spill() }
+    try runs.begin()
+    report = "Sort Method: external merge  Disk: \(max(1, runs.sizeBytes >> 10))kB"
+  }
+
+  /// Whether the frame's row comes before a kept one that has the same first key.
+  private func isBefore(byLaterKeys row: Int) throws(SQLError) -> Bool {
+    for index in 1..<layout.orders.count {
+      let value = unsafe try layout.expressions[index].value(frame, &context)
+      let result = layout.orders[index].compare(value, store.value(row, layout.columns[index]))
+      if result != 0 { return result < 0 }
+    }
+    return false
+  }
+
+  private func sortHeap() throws(SQLError) { try heap.sortUnlessStopped { isAfter($1, $0) } }
+
+  private func emptyHeap() {
+    store.removeAll()
+    (heap, sequence) = ([], [])
+  }
+
+  private func spill() throws(SQLError) {
+    if runs == nil { runs = try layout.runs(of: store, state) }
+    try sortHeap()
+    try runs?.add(store, heap)
+    emptyHeap()
+  }
+
+  /// Puts the frame's row in the place of the heap's top if it comes before it.
+  private func replaceTop(_ arrived: Int) throws(SQLError) {
+    unsafe try layout.append(store, frame, saved, &context)
+    sequence.append(arrived)
+    let row = Int32(store.count - 1)
+    guard isAfter(heap[0], row) else {
+      store.dropLast()
+      sequence.removeLast()
+      return
+    }
+    heap[0] = row
+    siftDown(0)
+    // Rows that left the heap stay in the store until they are many.
+    let isFull = store.isCheckDue && store.isOverLimit
+    if isFull, store.count < 2 * wanted { return try spill() }
+    if isFull || store.count > 4 * wanted + 1024 { compact() }
+  }
+
+  private func compact() {
+    let fresh = RowStore(width: store.width, limitBytes: store.limitBytes)
+    var kept: [Int] = []
+    for (index, row) in heap.enumerated() {
+      let target = fresh.addRow()
+      for column in 0..<store.width { fresh.set(target, column, store.value(Int(row), column)) }
+      kept.append(sequence[Int(row)])
+      heap[index] = Int32(target)
+    }
+    store = fresh
+    sequence = kept
+  }
+
+  private func siftUp(_ start: Int) {
+    var child = start
+    while child > 0 {
+      let parent = (child - 1) / 2
+      guard isAfter(heap[child], heap[parent]) else { return }
+      heap.swapAt(child, parent)
+      child = parent
+    }
+  }
+  private func siftDown(_ start: Int) {
+    var parent = start
+    while true {
+      var child = 2 * parent + 1
+      guard child < heap.count else { return }
+      if child + 1 < heap.count, isAfter(heap[child + 1], heap[child]) { child += 1 }
+      guard isAfter(heap[child], heap[parent]) else { return }
+      heap.swapAt(child, parent)
+      parent = child
+    }
+  }
+
+  override func next() throws(SQLError) -> Bool {
+    if !isFilled { try fill() }
+    if let runs { return try runs.next(frame, saved, from: layout.computedCount) }
+    guard position < heap.count else { return false }
+    store.load(Int(heap[position]), frame, saved, from: layout.computedCount)
+    position += 1
+    return true
+  }
+  override func close() {
+    input.close()
+    emptyHeap()
+    runs = nil
+  }
+  override var told: [String] { report.map { [$0] } ?? [] }
+}
