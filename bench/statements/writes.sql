@@ -196,3 +196,8 @@ DO $$ DECLARE c CURSOR FOR SELECT id FROM plain ORDER BY id FOR UPDATE; n int; B
   OPEN c; FETCH c INTO n; DELETE FROM plain WHERE id = n; CLOSE c;
 END LOOP; END $$;
 -- after: SELECT count(*), sum(id), sum(amount) FROM plain;
+
+-- 38 an index of numbers in no order is made
+-- before: CALL refill('plain'); DROP INDEX IF EXISTS by_number;
+CREATE INDEX by_number ON plain (scattered);
+-- after: DROP INDEX by_number;

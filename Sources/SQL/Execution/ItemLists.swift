@@ -122,7 +122,7 @@ final class ItemLists {
   /// Those that are there `least` times or more, in order.
   private func ordered(_ rows: [Bytes], least: Int = 1) throws(SQLError) -> [Bytes] {
     let rows = least > 1 ? Self.frequent(rows, least: least) : rows
-    let order = try RowOrder.sorted(keys: rows, common: KeySpace.prefixLength)
+    let order = try RowOrder.sorted(keys: rows)
     var (result, start) = ([Bytes](), 0)
     for place in order.indices {
       let row = rows[Int(order[place])]

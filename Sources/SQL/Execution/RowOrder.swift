@@ -16,6 +16,9 @@ struct RowOrder {
     var prefix: UInt64
     var second: UInt64
     var row: Int32
+
+    /// Or has the same numbers.
+    func precedes(_ other: Entry) -> Bool { prefix != other.prefix ? prefix < other.prefix : second <= other.second }
   }
   private var entries: [Entry] = []
   /// For fewer a comparison is quicker than its preparation.
@@ -38,8 +41,14 @@ struct RowOrder {
     return try order.rows(isDecided: orders.count <= 2 && orders.allSatisfy(\.hasWholePrefix), compare)
   }
 
-  /// The places of keys in their order, which all begin with the same `common` bytes.
-  static func sorted(keys: [Bytes], common: Int) throws(SQLError) -> [Int32] {
+  /// The places of keys in their order.
+  static func sorted(keys: [Bytes]) throws(SQLError) -> [Int32] {
+    guard let first = keys.first else { return [] }
+    // What all begin with decides nothing.
+    var common = first.count
+    for key in keys {
+      common = (0..<min(common, key.count)).first { key[$0] != first[$0] } ?? min(common, key.count)
+    }
     func number(_ key: Bytes, _ start: Int) -> UInt64 {
       unsafe keyHead(key.buffer, after: start)
     }
@@ -50,7 +59,10 @@ struct RowOrder {
         Entry(prefix: number(key, common), second: number(key, common + 8), row: Int32(truncatingIfNeeded: row)))
     }
     let isDecided = keys.allSatisfy { $0.count == keys[0].count && $0.count <= common + 16 }
-    return try order.rows(isDecided: isDecided) { keys[$0].compare(keys[$1]) }
+    // Through a pointer, or each comparison would count references to the array.
+    return unsafe try keys.withUnsafeBufferPointer { (keys) throws(SQLError) in
+      try order.rows(isDecided: isDecided) { unsafe keys[$0].compare(keys[$1]) }
+    }
   }
 
   /// The rows in order; `compare` decides between those whose numbers are equal, then the number of the row.
@@ -65,6 +77,8 @@ struct RowOrder {
     }
     if entries.count < RowOrder.leastCount {
       try entries.sortUnlessStopped(isBefore)
+    } else if entries.indices.dropFirst().allSatisfy({ entries[$0 - 1].precedes(entries[$0]) }) {
+      try sortEqual(isDecided: isDecided, isBefore)
     } else {
       var meter = StopMeter()
       var other = entries
