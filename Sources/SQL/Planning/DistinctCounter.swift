@@ -8,10 +8,13 @@ struct DistinctCounter {
   private static let bits = 12
   private var registers = [UInt8](repeating: 0, count: 1 << bits)
 
-  mutating func add(hash: UInt64) {
+  /// Returns whether the estimate has changed.
+  mutating func add(hash: UInt64) -> Bool {
     let place = Int(hash & (1 << UInt64(DistinctCounter.bits) - 1))
     let zeros = UInt8((hash >> UInt64(DistinctCounter.bits)).leadingZeroBitCount - DistinctCounter.bits + 1)
-    if registers[place] < zeros { registers[place] = zeros }
+    guard registers[place] < zeros else { return false }
+    registers[place] = zeros
+    return true
   }
 
   var estimate: Double {

@@ -18,11 +18,9 @@ extension SQLSession {
     if isCommitted { database.writeStatistics() }
   }
 
-  /// Counts a table's rows, estimates each column's nulls and distinct values from all of them, and keeps a sample.
+  /// Counts a table's rows, estimates each column's nulls and distinct values, and keeps a sample.
   func analyze(_ table: TableDescriptor) throws(SQLError) {
-    var counters = table.columns.map { _ in DistinctCounter() }
-    var nulls = table.columns.map { _ in 0 }
-    let orders = table.columns.map { $0.isDropped ? nil : ValueOrder($0.type.id) }
+    var counts = table.live.compactMap(ColumnCount.init)
     var rows = 0
     var sample = RowSample()
     guard let transaction else { return }
@@ -31,38 +29,77 @@ extension SQLSession {
     }
     defer { cursor.close() }
     let row = ValueBuffer(table.columns.count)
-    let decoder = RowDecoder(table.layout, columns: Array(table.columns.indices))
+    var (due, decoder) = ([Int](), RowDecoder(table.layout, columns: []))
     let batch = RowBatch()
-    while true {
+    for number in 0... {
       try checkInterrupt()
       let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: false) }
       guard count > 0 else { break }
+      if case let now = counts.indices.filter({ counts[$0].isDue(batch: number, after: rows) }), now != due {
+        (due, decoder) = (now, RowDecoder(table.layout, columns: now.map { counts[$0].place }))
+      }
       for index in 0..<count {
         let bytes = unsafe Bytes(batch.value(index))
         let hasAll = unsafe try decoder.decodeUncut(bytes, into: row.base)
         sample.offer(bytes)
-        for place in table.columns.indices {
-          guard let order = orders[place] else { continue }
+        for column in due {
+          let (place, order) = (counts[column].place, counts[column].order)
           let value = row[place]
           if value.isNull {
-            nulls[place] += 1
+            counts[column].batchNulls += 1
           } else {
             let hash = try hasAll ? order.hash(value) : order.hash(place, ofAbridged: bytes, rows + index, table)
-            counters[place].add(hash: ValueOrder.mix(hash))
+            counts[column].add(hash: ValueOrder.mix(hash), after: rows)
           }
         }
       }
       rows += count
+      for column in due { counts[column].endBatch(of: count, at: rows) }
     }
     var statistics = TableStatistics(rows: Double(rows))
     statistics.sample = sample.finished
-    for place in table.columns.indices where orders[place] != nil {
-      let filled = Double(rows - nulls[place])
-      statistics.columns[place] = .init(
-        nulls: rows == 0 ? 0 : Double(nulls[place]) / Double(rows),
-        distinct: min(max(counters[place].estimate, 1), max(filled, 1)))
-    }
+    for count in counts { statistics.columns[count.place] = count.result(of: rows) }
     database.statistics.set(table.storage, statistics)
     if !table.isTemporary, !transaction.isReadOnly { analyzedTables.append(table) }
+  }
+}
+
+/// The nulls and different values of a column. One that has long shown no new value is looked at in few batches, until it does.
+private struct ColumnCount {
+  private static let leastQuietRows = 50_000
+  private static let batchesPerLook = 16
+
+  let place: Int
+  let order: ValueOrder
+  var batchNulls = 0
+  private var distinct = DistinctCounter()
+  private var nulls = 0.0
+  /// In rows from the table's beginning.
+  private var changedAt = 0
+  private var lookedAt = 0
+
+  init?(_ column: ColumnDescriptor) {
+    guard let order = ValueOrder(column.type.id) else { return nil }
+    (place, self.order) = (column.place, order)
+  }
+
+  /// The more values there were, the fewer new ones change the estimate: so patience grows with the rows.
+  func isDue(batch: Int, after rows: Int) -> Bool {
+    rows - changedAt < max(Self.leastQuietRows, rows / 64) || batch.isMultiple(of: Self.batchesPerLook)
+      // The few values of a column that is nearly always null would be missed.
+      || nulls > 0.9 * Double(lookedAt)
+  }
+
+  mutating func add(hash: UInt64, after rows: Int) { if distinct.add(hash: hash) { changedAt = rows } }
+
+  /// A batch stands for those that were passed over before it, too.
+  mutating func endBatch(of count: Int, at rows: Int) {
+    nulls += Double(batchNulls * (rows - lookedAt)) / Double(count)
+    (batchNulls, lookedAt) = (0, rows)
+  }
+
+  func result(of rows: Int) -> TableStatistics.Column {
+    let share = nulls / Double(max(lookedAt, 1))
+    return .init(nulls: share, distinct: min(max(distinct.estimate, 1), max((Double(rows) * (1 - share)).rounded(), 1)))
   }
 }

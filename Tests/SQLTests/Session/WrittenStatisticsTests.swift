@@ -24,6 +24,18 @@ import Transactions
     database.makeSession().lines("SELECT reltuples::int8 FROM pg_class WHERE relname = '\(table)'").last
   }
 
+  @Test func columnsThatWereLongQuietAreStillCounted() throws {
+    let found = try TestSQL().session().lines(
+      """
+      CREATE TABLE t AS SELECT nullif(i % 4, 0) AS few, greatest(i, 60000) AS late, CASE WHEN i < 70000 THEN 1 END AS ends,
+        CASE WHEN i > 60000 AND i % 4000 = 0 THEN i END AS rare FROM generate_series(1, 100000) i;
+      ANALYZE t;
+      SELECT string_agg(concat_ws(' ', attname, round(null_frac::numeric * 4), round(n_distinct::numeric, (n_distinct < 0)::int)),
+        ', ' ORDER BY attname) FROM pg_stats WHERE tablename = 't'
+      """)
+    #expect(found.last == "ends 1 1, few 1 3, late 0 -0.4, rare 4 10")
+  }
+
   /// Makes the tables, and analyzes them when they are everybody's.
   private func analyze(_ session: SQLSession) {
     let made = session.lines(Self.tables) + session.lines("ANALYZE")
