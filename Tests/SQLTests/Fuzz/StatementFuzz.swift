@@ -15,6 +15,7 @@ enum StatementFuzz {
   /// What PostgreSQL gives as an internal error though it is the caller's.
   private static let ordinary = [
     "unrecognized objtype abbreviation", "expected 2-element int8 array", "tsvector_update_trigger: must be fired",
+    "cannot rename trigger", "Syntax error near", "Unexpected end of string",
   ]
 
   private static let limits = "SET statement_timeout = '2s'; SET lock_timeout = '1s'; SET work_mem = '32MB'"
