@@ -1,10 +1,11 @@
 internal import Values
 
 // A hash join reads its kept side first, and so knows which keys the other side's rows must have. Scans below that side hold back
-// the rest before they are decoded, joined, sorted or grouped (RowSieve).
+// the rest before they are decoded, joined or sorted (RowSieve).
 //
 // A key goes down through an operator only if leaving out input rows with some value leaves out output rows with that value, and
 // changes no others. It does not go into what keeps its rows from one opening to the next: the join may have other keys then.
+// Nor does it go into groups, windows or DISTINCT: a sieve lets some unwanted rows through, and `1 / sum(x)` may fail of a part.
 
 /// The filter of one key of a hash join, which is filled only if a scan has taken it.
 final class JoinKey {
@@ -31,10 +32,6 @@ struct JoinKeys {
     JoinKeys(wanted: wanted.compactMap { own in slot(own.slot).map { ($0, own.key) } })
   }
 
-  private func among(_ keys: [TypedExpression]) -> JoinKeys {
-    moved { slot in keys.contains { $0.columnSlot == slot } ? slot : nil }
-  }
-
   /// What follows for one of `PhysicalOperator.inputs`.
   func below(_ node: PlanNode, input: Int) -> JoinKeys {
     guard !wanted.isEmpty else { return self }
@@ -46,10 +43,6 @@ struct JoinKeys {
       }
     case .append(let parts, let slots):
       return moved { slots.firstIndex(of: $0).flatMap { parts[input].columns[$0].withoutRelabel.columnSlot } }
-    case .aggregate(let aggregate, _, _) where aggregate.sets == [Array(aggregate.keys.indices)]:
-      return moved { slot in aggregate.keys.first { $0.slot == slot }?.expression.columnSlot }
-    case .distinct(_, let keys, _, _): return among(keys)
-    case .window(let window, _, _): return among(window.partition)
     case .nestedLoop(let kind, _, _, _, _) where input == 0 || kind == .inner: return self
     // A row that is left out must not leave its partners alone, where those would then come out.
     case .hashJoin(let kind, _, _, _, _, let keptSlots, _) where input == 0 && !kind.givesLoneRightRows:

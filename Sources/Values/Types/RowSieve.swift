@@ -239,6 +239,7 @@
     (self.fixedOffset, self.shape) = (fixedOffset, shape)
   }
 
+  /// `Shape.header` gives no offset for a row without an address, or one that is shorter than its fixed section and ends.
   @inline(__always) private var fixed: UnsafeRawPointer { unsafe row.baseAddress.unsafelyUnwrapped + fixedOffset }
 
   @inline(__always)

@@ -95,6 +95,20 @@ import Testing
     #expect(session.lines("SELECT currval('calls')").contains("2500"))
   }
 
+  /// Rows that are older than the last column pass every sieve.
+  @Test func leaveNoGroupWithSomeOfItsRows() throws {
+    let found = try TestSQL().session().lines(
+      """
+      CREATE TABLE few AS SELECT 1 AS k UNION SELECT 2;
+      CREATE TABLE t AS SELECT i % 500 AS k, 0 AS x FROM generate_series(1, 1000) i;
+      ALTER TABLE t ADD later int;
+      INSERT INTO t SELECT k, 1 FROM t;
+      ANALYZE;
+      SELECT sum(n) FROM few JOIN (SELECT k, 10 / sum(x) AS n FROM t GROUP BY k) g USING (k)
+      """)
+    #expect(found.last == "10")
+  }
+
   @Test func readNothingForAnEmptySide() throws {
     #expect(plan(try session(), "SELECT FROM small a JOIN large USING (k) WHERE a.x < 0").contains("never executed"))
   }
