@@ -99,14 +99,14 @@ import Testing
   @Test func leaveNoGroupWithSomeOfItsRows() throws {
     let found = try TestSQL().session().lines(
       """
-      CREATE TABLE few AS SELECT 1 AS k UNION SELECT 2;
-      CREATE TABLE t AS SELECT i % 500 AS k, 0 AS x FROM generate_series(1, 1000) i;
+      CREATE TABLE few AS SELECT generate_series(1, 100) AS k;
+      CREATE TABLE t AS SELECT i AS k, 0 AS x FROM generate_series(1, 1000) i;
       ALTER TABLE t ADD later int;
       INSERT INTO t SELECT k, 1 FROM t;
       ANALYZE;
-      SELECT sum(n) FROM few JOIN (SELECT k, 10 / sum(x) AS n FROM t GROUP BY k) g USING (k)
+      SELECT count(*) FROM few JOIN (SELECT k FROM t GROUP BY k HAVING 10 / sum(x) > 0) g USING (k)
       """)
-    #expect(found.last == "10")
+    #expect(found.last == "100")
   }
 
   @Test func readNothingForAnEmptySide() throws {
