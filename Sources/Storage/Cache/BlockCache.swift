@@ -175,6 +175,17 @@ package final class BlockCache: @unchecked Sendable {
     return isIn
   }
 
+  /// The same for a scan. Once that has passed more than fits, it would only drive out its own blocks; those that it lets go of
+  /// instead give the next ones memory that the processor still has at hand. It passes a quarter more than fits, so that the
+  /// ghosts have forgotten its first blocks when it comes again.
+  func insert(_ block: UnsafeMutablePointer<CachedBlock>, scannedAfter sizeBytes: Int) {
+    if sizeBytes - capacityBytes <= capacityBytes / 4 {
+      unsafe insert(block)
+    } else {
+      _ = misses.wrappingAdd(1, ordering: .relaxed)
+    }
+  }
+
   /// Takes out the blocks of tables that have gone. That is a look at every block, so it waits until writing such tables has
   /// cost as much. What a reader of an older set still reads of them is left to eviction.
   func forget(_ tables: [TableMetadata]) {

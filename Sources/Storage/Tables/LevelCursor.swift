@@ -130,6 +130,7 @@ package final class LevelCursor: InternalCursor {
       }
       try unsafe enter(position + 1)
       try unsafe self.cursor?.seekToFirst()
+      unsafe self.cursor?.passedSizeBytes += cursor.passedSizeBytes
     }
   }
 

@@ -20,6 +20,8 @@ package final class TableCursor: @unsafe InternalCursor {
   /// Data blocks in a row that the cursor went on to and that had to be read.
   @exclusivity(unchecked) private var readInARow = 0
   private static let blocksBeforeReadingAhead = 4
+  /// Of the data blocks that it has gone through since it sought, those of a run's earlier tables too.
+  @exclusivity(unchecked) var passedSizeBytes = 0
   private let minimumVersion: UInt64
   private let maximumVersion: UInt64
 
@@ -71,6 +73,7 @@ package final class TableCursor: @unsafe InternalCursor {
   package func seekToFirst() throws(StorageError) {
     unsafe isValid = false
     unsafe rootIndex = -1
+    unsafe passedSizeBytes = 0
     unsafe leaf = .empty
     unsafe leafIndex = 0
     try enterNextBlock()
@@ -385,6 +388,7 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe dataPin = try pinData(child.handle, isNext: isNext)
     unsafe data = try view(dataPin, child.handle, .data)
     unsafe dataOffset = child.handle.offset
+    unsafe passedSizeBytes = isNext ? passedSizeBytes &+ data.entriesEnd : 0
     if isNext { unsafe data.prefetch(from: 0, to: 4 << 10) }
     guard unsafe data.restartCount > 0 else { throw dataDamage }
     return true
@@ -408,7 +412,7 @@ package final class TableCursor: @unsafe InternalCursor {
       return try table.pinned(handle, .data, fillsCache: fillsCache)
     }
     let block = unsafe try table.reader.unpack(raw, handle, BlockKind.data.name)
-    if fillsCache { unsafe table.cache.insert(block) }
+    if fillsCache { unsafe table.cache.insert(block, scannedAfter: passedSizeBytes) }
     return unsafe BlockPin(owning: block)
   }
 

@@ -148,6 +148,25 @@ import Testing
     #expect(store.cache.statistics.misses == 3, "the leaf and a data block")
   }
 
+  @Test func aScanLeavesNoMoreBlocksThanCouldStay() throws {
+    let store = try Self.makeStore(20_000, cacheSizeBytes: 200_000)
+    defer { store.close() }
+    let cursor = LevelCursor(store.current.runs[0])
+    func scan(_ numbers: Range<Int>) throws -> BlockCache.Statistics {
+      try Self.key(numbers.lowerBound).withUnsafeBytes { try cursor.seek($0, .latest) }
+      for number in numbers {
+        try #require(cursor.isValid && Array(cursor.key) == Self.key(number))
+        try cursor.next()
+      }
+      return store.cache.statistics
+    }
+    let long = try scan(0..<19_000)
+    #expect(long.evictions < long.misses / 4)
+    let short = try scan(10_000..<10_200)
+    #expect(short.misses > long.misses)
+    #expect(try scan(10_000..<10_200).misses == short.misses)
+  }
+
   /// A scan of everything does not drive out what is used again and again.
   @Test func scansDoNotDriveOutTheHotSet() throws {
     let store = try Self.makeStore(20_000, cacheSizeBytes: 200_000)
