@@ -1,5 +1,5 @@
 internal import Glibc
-package import Synchronization
+public import Synchronization
 
 /// Tells the work that a thread does to stop: raised by anybody, looked at by the work.
 ///
@@ -90,7 +90,7 @@ package import Synchronization
 
 /// Looks at a signal, without counting references to it.
 @safe @frozen
-package struct StopView: BitwiseCopyable {
+@usableFromInline package struct StopView: BitwiseCopyable {
   @usableFromInline let word: UnsafePointer<Atomic<UInt64>>
 
   init(_ word: UnsafePointer<Atomic<UInt64>>) { unsafe self.word = word }

@@ -41,17 +41,17 @@ extension StopSignal {
 }
 
 extension StopView {
-  @inline(__always)
+  @inlinable @inline(__always)
   package func check() throws(SQLError) {
-    if isRaised { throw SQLError.interruption(StopSignal.current) }
+    if isRaised { throw Stopped.reason }
   }
 }
 
 extension StopMeter {
   /// Counts steps of work, and throws where the statement that the calling thread runs is to end.
-  @inline(__always)
+  @inlinable @inline(__always)
   package mutating func spend(_ count: Int = 1) throws(SQLError) {
-    if isRaised(after: count) { throw SQLError.interruption(StopSignal.current) }
+    if isRaised(after: count) { throw Stopped.reason }
   }
 }
 

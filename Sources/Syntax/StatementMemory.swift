@@ -3,19 +3,19 @@ internal import Platform
 /// What a statement may take of the process' memory (Platform/ProcessMemory.swift has the rules).
 ///
 /// What a statement holds is what its thread has taken since it began. Rows that can lie in a file are also held to work_mem.
-package enum StatementMemory {
+@usableFromInline package enum StatementMemory {
   /// Values below this are not looked at one by one: many of them are seen between rows.
-  package static let largeSizeBytes = 1 << 20
+  @inlinable package static var largeSizeBytes: Int { 1 << 20 }
 
   /// Asked before a value of so many bytes is made; nothing is asked of small ones. There has to be room for it twice: it is
   /// copied at least once on its way to the client or into a table.
-  @inline(__always)
+  @inlinable @inline(__always)
   package static func require(_ bytes: Int) throws(SQLError) {
     if bytes >= largeSizeBytes { try requireLarge(bytes) }
   }
 
-  @inline(never)
-  private static func requireLarge(_ bytes: Int) throws(SQLError) {
+  @inline(never) @usableFromInline
+  static func requireLarge(_ bytes: Int) throws(SQLError) {
     guard !ProcessMemory.hasRoom(for: 2 * bytes) else { return }
     throw refusal(detail: "It asked for a value of \(bytes >> 20) MiB.")
   }

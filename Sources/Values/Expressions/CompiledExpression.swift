@@ -17,7 +17,9 @@ package import Syntax
   private let constants: ConstantPool
   private let constantBase: UnsafePointer<Value>
   private let tables: ProgramTables
-  private let functions: UnsafeMutablePointer<ScalarImplementation>
+  /// A function that is itself the element of a pointer is called through a thunk, with its arguments in memory.
+  private struct Function { let body: ScalarImplementation }
+  private let functions: UnsafeMutablePointer<Function>
   private let functionCount: Int
   private let frameBytes: Int
   private let registerCount: Int
@@ -50,7 +52,9 @@ package import Syntax
     tables = compiler.tables
     functionCount = tables.functions.count
     unsafe functions = .allocate(capacity: max(functionCount, 1))
-    for (index, function) in tables.functions.enumerated() { unsafe (functions + index).initialize(to: function.body) }
+    for (index, function) in tables.functions.enumerated() {
+      unsafe (functions + index).initialize(to: Function(body: function.body))
+    }
     registerCount = compiler.registerCount
     frameBytes = 32 + 16 * (compiler.registerCount + 1)
     var limit = 0
@@ -262,7 +266,7 @@ package import Syntax
         }
         do throws(SQLError) {
           try context.stop.check()
-          unsafe registers[Int(i.dst)] = try functions[Int(i.b)](arguments, &context)
+          unsafe registers[Int(i.dst)] = try functions[Int(i.b)].body(arguments, &context)
         } catch {
           throw placed(error, pc)
         }
@@ -298,6 +302,9 @@ package import Syntax
           pc = Int(i.c)
           continue
         }
+      case .addNumeric, .subtractNumeric, .multiplyNumeric:
+        guard let result = Numeric.inWord(i.op, get(i.a), get(i.b)) else { fallthrough }
+        unsafe registers[Int(i.dst)] = result
       default:
         do throws(SQLError) {
           unsafe registers[Int(i.dst)] = try rare(i, bases, registers, &context)
@@ -448,7 +455,7 @@ package import Syntax
     let (subscripts, element) = unsafe (Arguments(UnsafePointer(arguments + 1), count: count - 2), arguments[count - 1])
     if unsafe try memory.put(element, storage, at: subscripts, in: slot, &array.pointee) { return }
     unsafe arguments[0] = array.pointee
-    let changed = unsafe try functions[Int(i.c)](Arguments(UnsafePointer(arguments), count: count), &context)
+    let changed = unsafe try functions[Int(i.c)].body(Arguments(UnsafePointer(arguments), count: count), &context)
     unsafe array.pointee = memory.kept(changed, in: slot)
   }
 

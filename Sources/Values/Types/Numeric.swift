@@ -14,7 +14,12 @@ package enum Numeric {
     for _ in 1...38 { powers.append(powers[powers.count - 1] * 10) }
     return powers
   }()
-  static let powers64: [Int64] = (0...18).map { Int64(powers[$0]) }
+  /// Written out, so that no use has to ask whether they are computed yet.
+  static let powers64: [Int64] = [
+    1, 10, 100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000, 10_000_000_000,
+    100_000_000_000, 1_000_000_000_000, 10_000_000_000_000, 100_000_000_000_000, 1_000_000_000_000_000,
+    10_000_000_000_000_000, 100_000_000_000_000_000, 1_000_000_000_000_000_000,
+  ]
 
   /// 10^exponent as a double, without error for small exponents.
   static func power(_ base: Double, _ exponent: Int) -> Double { pow(base, Double(exponent)) }
@@ -28,10 +33,13 @@ package enum Numeric {
 
   /// mantissa · 10^-scale as a value.
   @inline(__always) static func make(_ mantissa: Int128, scale: Int, _ arena: Arena) -> Value {
-    if scale <= 18, let small = Int64(exactly: mantissa), small != Int64.min {
-      return Value(mantissa: small, scale: scale)
-    }
-    return make(NumericVariable(magnitude: mantissa.magnitude, isNegative: mantissa < 0, scale: scale), arena)
+    small(mantissa, scale: scale)
+      ?? make(NumericVariable(magnitude: mantissa.magnitude, isNegative: mantissa < 0, scale: scale), arena)
+  }
+
+  @inline(__always) private static func small(_ mantissa: Int128, scale: Int) -> Value? {
+    let word = Int64(truncatingIfNeeded: mantissa)
+    return scale <= 18 && Int128(word) == mantissa && word != .min ? Value(mantissa: word, scale: scale) : nil
   }
 
   /// The value of a computed number, which the caller knows to be within numeric's limits.
@@ -89,6 +97,16 @@ package enum Numeric {
 
   // MARK: Arithmetic
 
+  /// A sum, difference or product of small numbers that is small itself, and so needs no arena; else nil.
+  @inline(__always) static func inWord(_ operation: Opcode, _ a: Value, _ b: Value) -> Value? {
+    guard a.isFiniteSmallNumeric, b.isFiniteSmallNumeric else { return nil }
+    if operation == .multiplyNumeric {
+      return small(Int128(a.mantissa) &* Int128(b.mantissa), scale: a.displayScale + b.displayScale)
+    }
+    let (x, y, scale) = aligned(a, b)
+    return small(operation == .addNumeric ? x &+ y : x &- y, scale: scale)
+  }
+
   @inline(__always) package static func add(_ a: Value, _ b: Value, _ arena: Arena) throws(SQLError) -> Value {
     if a.isFiniteSmallNumeric, b.isFiniteSmallNumeric {
       if a.displayScale == b.displayScale {
@@ -124,9 +142,9 @@ package enum Numeric {
     let difference = a.displayScale - b.displayScale
     if difference == 0 { return (Int128(a.mantissa), Int128(b.mantissa), a.displayScale) }
     if difference > 0 {
-      return (Int128(a.mantissa), Int128(b.mantissa) * powers[difference], a.displayScale)
+      return (Int128(a.mantissa), Int128(b.mantissa) &* Int128(powers64[difference]), a.displayScale)
     }
-    return (Int128(a.mantissa) * powers[-difference], Int128(b.mantissa), b.displayScale)
+    return (Int128(a.mantissa) &* Int128(powers64[-difference]), Int128(b.mantissa), b.displayScale)
   }
 
   package static func multiply(_ a: Value, _ b: Value, _ arena: Arena) throws(SQLError) -> Value {

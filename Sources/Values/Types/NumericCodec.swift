@@ -1,4 +1,4 @@
-package import Syntax
+public import Syntax
 
 // How a numeric lies in a row, in an array and behind a `.bigNumeric` value.
 //
@@ -10,7 +10,7 @@ package import Syntax
 // Invariants of the large form: the first and last digits are not zero, at least one digit. A value that fits the small
 // form is never written in the large one, so each numeric of a given display scale has one encoding.
 
-package enum NumericCodec {
+@usableFromInline package enum NumericCodec {
   /// The largest display scale of the small form.
   @usableFromInline static let smallScaleLimit = 18
 

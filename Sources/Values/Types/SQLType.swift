@@ -13,97 +13,98 @@
   @inlinable package static func == (a: TypeID, b: TypeID) -> Bool { a.rawValue == b.rawValue }
   @inlinable package static func < (a: TypeID, b: TypeID) -> Bool { a.rawValue < b.rawValue }
 
-  package static let bool = TypeID(16)
-  package static let bytea = TypeID(17)
-  package static let char = TypeID(18)  // "char"
-  package static let name = TypeID(19)
-  package static let int8 = TypeID(20)
-  package static let int2 = TypeID(21)
-  package static let int2vector = TypeID(22)
-  package static let int4 = TypeID(23)
-  package static let regproc = TypeID(24)
-  package static let text = TypeID(25)
-  package static let oid = TypeID(26)
-  package static let tid = TypeID(27)
-  package static let xid = TypeID(28)
-  package static let oidvector = TypeID(30)
-  package static let json = TypeID(114)
-  package static let pgNodeTree = TypeID(194)
-  package static let point = TypeID(600)
-  package static let lseg = TypeID(601)
-  package static let path = TypeID(602)
-  package static let box = TypeID(603)
-  package static let polygon = TypeID(604)
-  package static let line = TypeID(628)
-  package static let cidr = TypeID(650)
-  package static let float4 = TypeID(700)
-  package static let float8 = TypeID(701)
-  package static let unknown = TypeID(705)
-  package static let circle = TypeID(718)
-  package static let macaddr8 = TypeID(774)
-  package static let money = TypeID(790)
-  package static let macaddr = TypeID(829)
-  package static let inet = TypeID(869)
-  package static let bpchar = TypeID(1042)
-  package static let varchar = TypeID(1043)
-  package static let date = TypeID(1082)
-  package static let time = TypeID(1083)
-  package static let timestamp = TypeID(1114)
-  package static let timestamptz = TypeID(1184)
-  package static let interval = TypeID(1186)
-  package static let timetz = TypeID(1266)
-  package static let bit = TypeID(1560)
-  package static let varbit = TypeID(1562)
-  package static let numeric = TypeID(1700)
-  package static let regprocedure = TypeID(2202)
-  package static let regoper = TypeID(2203)
-  package static let regoperator = TypeID(2204)
-  package static let regclass = TypeID(2205)
-  package static let regtype = TypeID(2206)
-  package static let record = TypeID(2249)
-  package static let cstring = TypeID(2275)
-  package static let any = TypeID(2276)
-  package static let anyarray = TypeID(2277)
-  package static let void = TypeID(2278)
-  package static let trigger = TypeID(2279)
+  // Not stored: a switch in another module would call for the address of each.
+  @inlinable package static var bool: TypeID { TypeID(16) }
+  @inlinable package static var bytea: TypeID { TypeID(17) }
+  @inlinable package static var char: TypeID { TypeID(18) }  // "char"
+  @inlinable package static var name: TypeID { TypeID(19) }
+  @inlinable package static var int8: TypeID { TypeID(20) }
+  @inlinable package static var int2: TypeID { TypeID(21) }
+  @inlinable package static var int2vector: TypeID { TypeID(22) }
+  @inlinable package static var int4: TypeID { TypeID(23) }
+  @inlinable package static var regproc: TypeID { TypeID(24) }
+  @inlinable package static var text: TypeID { TypeID(25) }
+  @inlinable package static var oid: TypeID { TypeID(26) }
+  @inlinable package static var tid: TypeID { TypeID(27) }
+  @inlinable package static var xid: TypeID { TypeID(28) }
+  @inlinable package static var oidvector: TypeID { TypeID(30) }
+  @inlinable package static var json: TypeID { TypeID(114) }
+  @inlinable package static var pgNodeTree: TypeID { TypeID(194) }
+  @inlinable package static var point: TypeID { TypeID(600) }
+  @inlinable package static var lseg: TypeID { TypeID(601) }
+  @inlinable package static var path: TypeID { TypeID(602) }
+  @inlinable package static var box: TypeID { TypeID(603) }
+  @inlinable package static var polygon: TypeID { TypeID(604) }
+  @inlinable package static var line: TypeID { TypeID(628) }
+  @inlinable package static var cidr: TypeID { TypeID(650) }
+  @inlinable package static var float4: TypeID { TypeID(700) }
+  @inlinable package static var float8: TypeID { TypeID(701) }
+  @inlinable package static var unknown: TypeID { TypeID(705) }
+  @inlinable package static var circle: TypeID { TypeID(718) }
+  @inlinable package static var macaddr8: TypeID { TypeID(774) }
+  @inlinable package static var money: TypeID { TypeID(790) }
+  @inlinable package static var macaddr: TypeID { TypeID(829) }
+  @inlinable package static var inet: TypeID { TypeID(869) }
+  @inlinable package static var bpchar: TypeID { TypeID(1042) }
+  @inlinable package static var varchar: TypeID { TypeID(1043) }
+  @inlinable package static var date: TypeID { TypeID(1082) }
+  @inlinable package static var time: TypeID { TypeID(1083) }
+  @inlinable package static var timestamp: TypeID { TypeID(1114) }
+  @inlinable package static var timestamptz: TypeID { TypeID(1184) }
+  @inlinable package static var interval: TypeID { TypeID(1186) }
+  @inlinable package static var timetz: TypeID { TypeID(1266) }
+  @inlinable package static var bit: TypeID { TypeID(1560) }
+  @inlinable package static var varbit: TypeID { TypeID(1562) }
+  @inlinable package static var numeric: TypeID { TypeID(1700) }
+  @inlinable package static var regprocedure: TypeID { TypeID(2202) }
+  @inlinable package static var regoper: TypeID { TypeID(2203) }
+  @inlinable package static var regoperator: TypeID { TypeID(2204) }
+  @inlinable package static var regclass: TypeID { TypeID(2205) }
+  @inlinable package static var regtype: TypeID { TypeID(2206) }
+  @inlinable package static var record: TypeID { TypeID(2249) }
+  @inlinable package static var cstring: TypeID { TypeID(2275) }
+  @inlinable package static var any: TypeID { TypeID(2276) }
+  @inlinable package static var anyarray: TypeID { TypeID(2277) }
+  @inlinable package static var void: TypeID { TypeID(2278) }
+  @inlinable package static var trigger: TypeID { TypeID(2279) }
   package static let `internal` = TypeID(2281)
-  package static let anyelement = TypeID(2283)
-  package static let anynonarray = TypeID(2776)
-  package static let uuid = TypeID(2950)
-  package static let pgLSN = TypeID(3220)
-  package static let jsonb = TypeID(3802)
-  package static let anyrange = TypeID(3831)
-  package static let int4range = TypeID(3904)
-  package static let numrange = TypeID(3906)
-  package static let tsrange = TypeID(3908)
-  package static let tstzrange = TypeID(3910)
-  package static let daterange = TypeID(3912)
-  package static let int8range = TypeID(3926)
-  package static let anyenum = TypeID(3500)
-  package static let tsvector = TypeID(3614)
-  package static let tsquery = TypeID(3615)
-  package static let regconfig = TypeID(3734)
-  package static let regdictionary = TypeID(3769)
-  package static let regcollation = TypeID(4191)
-  package static let int4multirange = TypeID(4451)
-  package static let nummultirange = TypeID(4532)
-  package static let tsmultirange = TypeID(4533)
-  package static let tstzmultirange = TypeID(4534)
-  package static let datemultirange = TypeID(4535)
-  package static let int8multirange = TypeID(4536)
-  package static let anymultirange = TypeID(4537)
-  package static let jsonpath = TypeID(4072)
-  package static let xml = TypeID(142)
-  package static let regnamespace = TypeID(4089)
-  package static let regrole = TypeID(4096)
-  package static let xid8 = TypeID(5069)
-  package static let pgSnapshot = TypeID(5038)
-  package static let txidSnapshot = TypeID(2970)
-  package static let anycompatible = TypeID(5077)
-  package static let anycompatiblenonarray = TypeID(5079)
-  package static let anycompatiblerange = TypeID(5080)
-  package static let anycompatiblemultirange = TypeID(4538)
-  package static let anycompatiblearray = TypeID(5078)
+  @inlinable package static var anyelement: TypeID { TypeID(2283) }
+  @inlinable package static var anynonarray: TypeID { TypeID(2776) }
+  @inlinable package static var uuid: TypeID { TypeID(2950) }
+  @inlinable package static var pgLSN: TypeID { TypeID(3220) }
+  @inlinable package static var jsonb: TypeID { TypeID(3802) }
+  @inlinable package static var anyrange: TypeID { TypeID(3831) }
+  @inlinable package static var int4range: TypeID { TypeID(3904) }
+  @inlinable package static var numrange: TypeID { TypeID(3906) }
+  @inlinable package static var tsrange: TypeID { TypeID(3908) }
+  @inlinable package static var tstzrange: TypeID { TypeID(3910) }
+  @inlinable package static var daterange: TypeID { TypeID(3912) }
+  @inlinable package static var int8range: TypeID { TypeID(3926) }
+  @inlinable package static var anyenum: TypeID { TypeID(3500) }
+  @inlinable package static var tsvector: TypeID { TypeID(3614) }
+  @inlinable package static var tsquery: TypeID { TypeID(3615) }
+  @inlinable package static var regconfig: TypeID { TypeID(3734) }
+  @inlinable package static var regdictionary: TypeID { TypeID(3769) }
+  @inlinable package static var regcollation: TypeID { TypeID(4191) }
+  @inlinable package static var int4multirange: TypeID { TypeID(4451) }
+  @inlinable package static var nummultirange: TypeID { TypeID(4532) }
+  @inlinable package static var tsmultirange: TypeID { TypeID(4533) }
+  @inlinable package static var tstzmultirange: TypeID { TypeID(4534) }
+  @inlinable package static var datemultirange: TypeID { TypeID(4535) }
+  @inlinable package static var int8multirange: TypeID { TypeID(4536) }
+  @inlinable package static var anymultirange: TypeID { TypeID(4537) }
+  @inlinable package static var jsonpath: TypeID { TypeID(4072) }
+  @inlinable package static var xml: TypeID { TypeID(142) }
+  @inlinable package static var regnamespace: TypeID { TypeID(4089) }
+  @inlinable package static var regrole: TypeID { TypeID(4096) }
+  @inlinable package static var xid8: TypeID { TypeID(5069) }
+  @inlinable package static var pgSnapshot: TypeID { TypeID(5038) }
+  @inlinable package static var txidSnapshot: TypeID { TypeID(2970) }
+  @inlinable package static var anycompatible: TypeID { TypeID(5077) }
+  @inlinable package static var anycompatiblenonarray: TypeID { TypeID(5079) }
+  @inlinable package static var anycompatiblerange: TypeID { TypeID(5080) }
+  @inlinable package static var anycompatiblemultirange: TypeID { TypeID(4538) }
+  @inlinable package static var anycompatiblearray: TypeID { TypeID(5078) }
 }
 
 /// How a type's values lie in a `Value` and in a row.

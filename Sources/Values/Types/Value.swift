@@ -67,7 +67,7 @@
     self.scale = scale
   }
 
-  package static let null = Value(payload: 0, kind: .null)
+  @inlinable @inline(__always) package static var null: Value { sqlNull }
   /// What a function of type void returns.
   package static var nothing: Value { Value(Bytes.empty) }
   @inlinable @inline(__always) package static var sqlNull: Value { Value(payload: 0, kind: .null) }
