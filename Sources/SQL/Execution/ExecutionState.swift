@@ -245,6 +245,12 @@ final class ExecutionState: EvaluationHost {
       && base.format.now == session.transactionStart && base.statementTime == session.statementStart
   }
 
+  func makeKeptRows(width: Int) -> KeptRows {
+    KeptRows(width: width, limitBytes: services.workMemoryBytes) {
+      [unowned self] () throws(SQLError) in try services.temporaryFile()
+    }
+  }
+
   /// Gives back what the execution kept.
   func end() {
     if !steady.isEmpty { for source in steady.takeAll() { source.close() } }

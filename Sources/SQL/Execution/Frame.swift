@@ -173,13 +173,6 @@ final class RowStore {
     precondition(row < count && first + n <= width)
     return unsafe Arguments(UnsafePointer(base + (row &* width &+ first)), count: n)
   }
-  func checkLimit(_ what: String) throws(SQLError) {
-    guard usedBytes > limitBytes else { return }
-    let limit = limitBytes < 1 << 20 ? "\(limitBytes >> 10) KiB" : "\(limitBytes >> 20) MiB"
-    throw SQLError(
-      .outOfMemory, "\(what) needs more than work_mem (\(limit))",
-      hint: "Raise work_mem for this session, or make the query read fewer rows.")
-  }
 }
 
 /// How two values of a key compare.

@@ -4,14 +4,17 @@ struct HashedNumbers {
   private var places: [Int32] = []
   private var hashes: [UInt32] = []
 
+  static let most = 1 << 30
+
+  var count: Int { hashes.count }
   var usedBytes: Int { (places.count + hashes.count) * 4 }
 
   @inline(__always)
-  func first(_ hash: UInt32, where isWanted: (Int) -> Bool) -> Int? {
+  func first<E: Error>(_ hash: UInt32, where isWanted: (Int) throws(E) -> Bool) throws(E) -> Int? {
     guard !places.isEmpty else { return nil }
     var place = Int(hash) & (places.count - 1)
     while case let number = Int(places[place]) - 1, number >= 0 {
-      if hashes[number] == hash, isWanted(number) { return number }
+      if hashes[number] == hash, try isWanted(number) { return number }
       place = (place + 1) & (places.count - 1)
     }
     return nil

@@ -201,9 +201,7 @@ final class ModificationRunner {
   /// Keeps the source's row until all are read: the source would meet what is written for it.
   private func postpone() throws(SQLError) {
     if postponed == nil {
-      postponed = KeptRows(width: planned.saved.count, limitBytes: state.services.workMemoryBytes) {
-        [unowned state] () throws(SQLError) in try state.services.temporaryFile()
-      }
+      postponed = state.makeKeptRows(width: planned.saved.count)
     }
     try postponed?.append(state.frame, planned.saved)
   }

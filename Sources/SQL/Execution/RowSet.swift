@@ -24,9 +24,12 @@ final class RowSet {
     return UInt32(truncatingIfNeeded: hash)
   }
 
-  private func isEqual(_ row: Int, _ values: ValueBuffer) -> Bool {
+  private func isEqual(_ row: Int, _ values: ValueBuffer) -> Bool { isEqual(values) { store.value(row, $0) } }
+
+  @inline(__always)
+  func isEqual(_ values: ValueBuffer, to column: (Int) -> Value) -> Bool {
     for index in orders.indices {
-      let kept = store.value(row, index)
+      let kept = column(index)
       let given = values[index]
       if kept.isNull || given.isNull {
         if kept.isNull != given.isNull { return false }
@@ -41,13 +44,6 @@ final class RowSet {
 
   /// Whether rows, hashes and the table need more than the limit.
   var isOverLimit: Bool { RowStore.isTooMuch(store.usedBytes + store.count * 24, store.limitBytes) }
-
-  /// The row's index, and whether it is new; an error beyond the limit.
-  func insertWithin(_ values: ValueBuffer) throws(SQLError) -> (row: Int, isNew: Bool) {
-    let result = insert(values)
-    if result.isNew, store.isCheckDue { try store.checkLimit("removing duplicates") }
-    return result
-  }
 
   /// The row's index, and whether it is new.
   func insert(_ values: ValueBuffer) -> (row: Int, isNew: Bool) {

@@ -63,9 +63,7 @@ final class CommonTable {
     }
     if let rows { return rows }
     try StackGuard.check()
-    let rows = KeptRows(width: width, limitBytes: state.services.workMemoryBytes) {
-      [unowned state] () throws(SQLError) in try state.services.temporaryFile()
-    }
+    let rows = state.makeKeptRows(width: width)
     self.rows = rows
     context.refresh()
     if case .query(let source, _) = body { try source.open() }
@@ -140,7 +138,7 @@ final class RecursiveSource: EvaluatingSource {
   private let step: RowSource
   private let initialColumns: [CompiledExpression]
   private let stepColumns: [CompiledExpression]
-  private let seen: RowSet?
+  private var seen: SpillingSet?
   private let values: ValueBuffer
   private var round: KeptRows
   private var isStepping = false
@@ -154,28 +152,21 @@ final class RecursiveSource: EvaluatingSource {
     self.step = step
     initialColumns = try compile(node.initialColumns)
     stepColumns = try compile(node.stepColumns)
-    let limit = state.services.workMemoryBytes
     if node.distinct {
       for column in node.initialColumns where ValueOrder(column.type.id) == nil {
         throw SQLError(
           .undefinedFunction, "could not identify an equality operator for type \(column.type.description)")
       }
     }
-    seen = node.distinct ? RowSet(node.initialColumns.map(\.type), limitBytes: limit) : nil
     values = ValueBuffer(node.slots.count)
-    round = RecursiveSource.makeRound(node, state)
+    round = state.makeKeptRows(width: node.slots.count)
     super.init(state)
   }
 
-  private static func makeRound(_ node: RecursiveNode, _ state: ExecutionState) -> KeptRows {
-    KeptRows(width: node.slots.count, limitBytes: state.services.workMemoryBytes) {
-      [unowned state] () throws(SQLError) in try state.services.temporaryFile()
-    }
-  }
   override func open() throws(SQLError) {
     refresh()
-    seen?.removeAll()
-    round = RecursiveSource.makeRound(node, state)
+    if node.distinct { seen = SpillingSet(node.initialColumns.map(\.type), state) }
+    round = state.makeKeptRows(width: node.slots.count)
     isStepping = false
     rounds = 0
     try initial.open()
@@ -187,7 +178,7 @@ final class RecursiveSource: EvaluatingSource {
       while try source.next() {
         arena.reset()
         for index in columns.indices { values[index] = unsafe try columns[index].value(frame, &context) }
-        if let seen, !(try seen.insertWithin(values).isNew) { continue }
+        if let seen, try !seen.insert(values) { continue }
         unsafe try round.add(values.buffer)
         for index in node.slots.indices { frame[node.slots[index]] = values[index] }
         return true
@@ -196,7 +187,7 @@ final class RecursiveSource: EvaluatingSource {
       guard round.count > 0 else { return false }
       try tick()
       // A deep recursion has a row or two in each round: two stores take turns.
-      round = unsafe state.working.updateValue(round, forKey: node.id) ?? RecursiveSource.makeRound(node, state)
+      round = unsafe state.working.updateValue(round, forKey: node.id) ?? state.makeKeptRows(width: node.slots.count)
       round.removeAll()
       isStepping = true
       rounds += 1
@@ -208,7 +199,7 @@ final class RecursiveSource: EvaluatingSource {
   override func close() {
     initial.close()
     step.close()
-    seen?.removeAll()
+    seen = nil
     unsafe state.working[node.id] = nil
   }
 }

@@ -409,9 +409,7 @@ final class MaterializeSource: RowSource {
     row = 0
     guard unsafe generation != (state.generation) else { return }
     if rows != nil, !isComplete { input.close() }
-    let rows = KeptRows(width: slots.count, limitBytes: state.services.workMemoryBytes) {
-      [unowned state] () throws(SQLError) in try state.services.temporaryFile()
-    }
+    let rows = state.makeKeptRows(width: slots.count)
     self.rows = rows
     reader = KeptReader(rows)
     isComplete = false

@@ -189,6 +189,18 @@ final class RunReader {
     values = ValueBuffer(width)
   }
 
+  /// Goes on with the rows of one part, and no others.
+  func move(to part: Range<UInt64>) {
+    move(to: [])
+    if !part.isEmpty { parts = [part] }
+  }
+
+  /// The same with rows that are not in the file yet.
+  func move(to rows: ArraySlice<UInt8>) {
+    window.replaceSubrange(window.indices, with: rows)
+    (parts, at) = ([], 0)
+  }
+
   private func need(_ count: Int) throws(SQLError) -> Bool {
     if window.count - at >= count { return true }
     window.removeFirst(at)

@@ -17,8 +17,8 @@ final class SubplanRunner {
   private var unread: (values: [Datum?], outer: [Datum]) = ([], [])
   private var isKnown = false
   private var exists = false
-  private var rows: RowSet?
-  private var list: RowStore?
+  private var rows: SpillingSet?
+  private var list: KeptRows?
   private let hashed: HashedExistence?
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
@@ -55,6 +55,7 @@ final class SubplanRunner {
   func close() {
     source?.close()
     hashed?.close()
+    (rows, list) = (nil, nil)
   }
 
   private func build(_ plan: PlanNode) throws(SQLError) -> RowSource {
@@ -156,22 +157,29 @@ final class SubplanRunner {
   ) throws(SQLError) -> Value {
     guard planned.isConstant else { return try compareEach(comparisons, all: all, arguments, &context) }
     if list == nil { try collect(comparisons, all: all) }
-    guard let rows else { return try compareKept(list, comparisons, all: all, arguments, &context) }
+    guard let rows else { return try compareKept(comparisons, all: all, arguments, &context) }
     var isPartial = false
     for index in 0..<arguments.count {
       probe[index] = arguments[index]
       isPartial = isPartial || arguments[index].isNull
     }
-    if !isPartial, rows.find(probe) != nil { return Value(!all) }
-    if isPartial, try compareKept(rows.store, comparisons, all: all, arguments, &context).isNull { return .sqlNull }
-    return try compareKept(list, comparisons, all: all, arguments, &context)
+    if isPartial {
+      let mayBeAmong = try rows.contains { (row) throws(SQLError) in
+        try context.stop.check()
+        return try compare(comparisons, arguments, { row[$0] }, all: all, &context).isNull
+      }
+      if mayBeAmong { return .sqlNull }
+    } else if try rows.contains(probe) {
+      return Value(!all)
+    }
+    return try compareKept(comparisons, all: all, arguments, &context)
   }
   private lazy var probe = ValueBuffer(planned.columns.count)
 
   /// Keeps the rows: for `= ANY` and `<> ALL` those without nulls as a set, for other comparisons only those that decide.
   private func collect(_ comparisons: [ScalarFunction], all: Bool) throws(SQLError) {
     let source = try prepare()
-    let kept = RowStore(width: columns.count, limitBytes: state.services.workMemoryBytes)
+    let kept = state.makeKeptRows(width: columns.count)
     let signs = zip(comparisons, planned.columns).map { function, column in
       // A date equals a timestamp, and is another number.
       (function.intrinsic != nil || function.arguments.first == function.arguments.last)
@@ -179,7 +187,7 @@ final class SubplanRunner {
         ? function.comparison(column.type.id, column.type.id) : nil
     }
     let isHashable = signs.allSatisfy { $0 == (all ? .notEqual : .equal) }
-    let set = isHashable ? RowSet(planned.columns.map(\.type), limitBytes: state.services.workMemoryBytes) : nil
+    let set = isHashable ? SpillingSet(planned.columns.map(\.type), state) : nil
     var extremes =
       !isHashable && signs.count == 1 && signs[0] != nil
       ? ValueOrder(planned.columns[0].type.id).map(Extremes.init) : nil
@@ -195,31 +203,27 @@ final class SubplanRunner {
       if extremes != nil {
         extremes?.add(values[0])
       } else if let set, !isNull {
-        _ = try set.insertWithin(values)
+        try set.insert(values)
       } else {
-        let row = kept.addRow()
-        for index in columns.indices { kept.set(row, index, values[index]) }
-        if kept.isCheckDue {
-          try state.services.checkInterrupt()
-          try kept.checkLimit("a subquery of IN, ANY or ALL")
-        }
+        unsafe try kept.add(values.buffer)
       }
     }
     source.close()
-    extremes?.put(into: kept)
+    try extremes?.put(into: kept)
     list = kept
     rows = set
   }
 
   private func compareKept(
-    _ store: RowStore?, _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments,
+    _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments,
     _ context: inout EvaluationContext
   ) throws(SQLError) -> Value {
-    guard let store else { return Value(all) }
+    guard let list else { return Value(all) }
     var sawNull = false
-    for row in 0..<store.count {
+    for row in 0..<list.count {
       try context.stop.check()
-      let result = try compare(comparisons, arguments, { store.value(row, $0) }, all: all, &context)
+      let values = try list.columns(row, from: 0, count: list.width)
+      let result = try compare(comparisons, arguments, { values[$0] }, all: all, &context)
       if result.isNull { sawNull = true } else if result.bool != all { return Value(!all) }
       // An equal row would have been found in the set.
       if sawNull, rows != nil { break }
@@ -296,8 +300,13 @@ private struct Extremes {
     store.set(store.addRow(), 0, value)
   }
 
-  func put(into store: RowStore) {
-    for end in [least, greatest] where end.count > 0 { store.set(store.addRow(), 0, end.value(0, 0)) }
-    if hasNull { store.set(store.addRow(), 0, .null) }
+  func put(into rows: KeptRows) throws(SQLError) {
+    for end in [least, greatest] where end.count > 0 {
+      try rows.addRow()
+      rows.set(0, end.value(0, 0))
+    }
+    guard hasNull else { return }
+    try rows.addRow()
+    rows.set(0, .null)
   }
 }

@@ -44,6 +44,16 @@ import Testing
     "SELECT k FROM a EXCEPT ALL SELECT k FROM b", "SELECT k, g FROM a INTERSECT ALL SELECT k, id % 13 FROM b",
     "SELECT x.k, x.c, y.w FROM (SELECT k, count(*) AS c FROM a GROUP BY k) x JOIN b y ON y.k = x.k ORDER BY y.w, x.c",
     "WITH w AS MATERIALIZED (SELECT * FROM a) SELECT p.id, q.v FROM w p JOIN w q ON p.id = q.id + 1",
+    "SELECT id FROM b WHERE id * 2 NOT IN (SELECT id FROM a)", "SELECT id, k + 900 IN (SELECT k FROM a) FROM b",
+    "SELECT id, repeat(v, 9) NOT IN (SELECT repeat(v, 9) FROM a WHERE id % 3 > 0 AND v > '') FROM a",
+    "SELECT id, (id + 1, k) IN (SELECT id, k FROM a WHERE id % 9 > 0) FROM a WHERE id % 20 = 0",
+    "SELECT id, (id, NULL::text) IN (SELECT id, repeat(v, 9) FROM a WHERE id % 3 > 0) FROM a WHERE id % 100 = 0",
+    "SELECT id, (id, 1) IN (SELECT id, NULL::int FROM a WHERE id % 3 > 0) FROM a WHERE id % 100 = 0",
+    "SELECT id, v LIKE ANY (SELECT v FROM a WHERE id % 3 > 0) FROM a WHERE id % 100 = 0",
+    """
+    WITH RECURSIVE r (n, t, z) AS (SELECT 1::numeric, '', NULL::int UNION SELECT (n * 2 + d) % 5003, repeat('x', 200), z
+      FROM r, (VALUES (0), (1.0), (2.00)) v (d)) SELECT n::int, length(t), z FROM r
+    """,
     "SELECT a.id, (SELECT count(*) FROM b WHERE b.k = a.k) FROM a WHERE a.id < 40",
     "SELECT x.id, y.id FROM (SELECT * FROM a WHERE id < 30) x JOIN b y ON x.k > y.k AND x.id <> y.id",
   ]
