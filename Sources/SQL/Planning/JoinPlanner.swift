@@ -20,6 +20,8 @@ final class JoinPlanner {
   private let cluster: JoinCluster
   private var bases: [PlanNode] = []
   private var order = JoinOrder()
+  /// For each class.
+  private var chosenKeys: [ChosenKeys?] = []
   private lazy var steady = planner.steadyRelations(of: cluster)
   private lazy var isRepeatable: Bool =
     !planner.binder.callsVolatileRoutines && !cluster.conditions.contains(where: \.expression.callsVolatile)
@@ -37,7 +39,8 @@ final class JoinPlanner {
       base.cost = JoinPlanner.cost(base)
       bases.append(base)
     }
-    order.classes = cluster.classes.map(size)
+    chosenKeys = cluster.classes.map { ChosenKeys($0, in: cluster, planner) { bases[$0].rows } }
+    order.classes = zip(cluster.classes, chosenKeys).map(size)
     for (index, condition) in cluster.conditions.enumerated() {
       // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
       let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
@@ -66,10 +69,12 @@ final class JoinPlanner {
     }
   }
 
-  private func size(_ known: JoinCluster.EqualityClass) -> JoinOrder.Class {
+  private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?) -> JoinOrder.Class {
     JoinOrder.Class(
       known.members.map { member in
-        .init(member.leaf, distinct: planner.distinctValues(member.column) ?? bases[member.leaf].rows)
+        .init(
+          member.leaf,
+          distinct: chosen?.distinct.ofChosen ?? planner.distinctValues(member.column) ?? bases[member.leaf].rows)
       })
   }
 
@@ -280,6 +285,12 @@ final class JoinPlanner {
     for known in made[relation]
     where known.needed == own && known.conditions.elementsEqual(conditions, by: { $0.isSame(as: $1) }) {
       return known.node
+    }
+    let assumed = planner.assumedDistinct
+    defer { planner.assumedDistinct = assumed }
+    for case (let known, let chosen?) in zip(order.classes, chosenKeys)
+    where known.relations & others != 0 && leaf.slots.contains(chosen.slot) {
+      planner.assumedDistinct[chosen.slot] = chosen.distinct.ofAll
     }
     func make() -> PlanNode? { makeLookup(relation, by: conditions, needed: needed) }
     let node = !leaf.isLateral && conditions.contains { $0.equated != nil } ? planner.withFewSeeks(make) : make()

@@ -5,14 +5,16 @@ internal import Values
 extension Planner {
   /// The fraction of a table's rows that satisfy all of `conditions`: tried on its sample as far as that goes.
   func fraction(_ conditions: [TypedExpression], of scan: TableScan) -> Double {
-    guard !conditions.isEmpty, let sample = sample(of: scan) else { return selectivity(together: conditions) }
+    guard !conditions.isEmpty, let sample = sample(of: scan), sample.count >= SampledTable.leastRows else {
+      return selectivity(together: conditions)
+    }
     let (hits, tried, rest) = sample.hits(conditions)
     guard !tried.isEmpty else { return selectivity(together: rest) }
     return selectivity(together: rest)
-      * SampledTable.fraction(hits, of: sample.count, formula: selectivity(together: tried))
+      * SampledTable.fraction(hits.rowCount, of: sample.count, formula: selectivity(together: tried))
   }
 
-  private func sample(of scan: TableScan) -> SampledTable? {
+  func sample(of scan: TableScan) -> SampledTable? {
     if let known = samples[scan.table.id]?[scan.base] { return known }
     // Where there is nothing to order, a rough idea is enough: the statement may take less time than a look at all rows.
     let most = binder.scannedTables.count > 1 ? 1024 : 256
@@ -97,6 +99,7 @@ extension Planner {
   func distinctValues(_ expression: TypedExpression) -> Double? {
     guard let slot = expression.withoutRelabel.columnSlot, let (table, place) = tableColumn(slot) else { return nil }
     if table.uniquePlaces.contains(place) { return rows(table) }
+    if let assumed = assumedDistinct[slot] { return assumed }
     // Counting has a table looked at of which nothing is known. One that is partitioned has no rows to look at.
     if !table.isPartitioned { _ = rows(table) }
     return known(table)?.distinct(place)

@@ -49,6 +49,8 @@ final class Planner {
   var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
+  /// While a lookup is planned for `ChosenKeys`: how many different values its column counts as having.
+  var assumedDistinct: [FrameSlot: Double] = [:]
   /// No skip scan is planned that is expected to seek so often: see `withFewSeeks`.
   var mostSeeks = Double.infinity
   /// The common tables that are planned, and how many are being so, one for the other.

@@ -69,8 +69,15 @@ struct SampleColumn {
   }
 
   /// The rows whose value is one of `values`, none of which is null.
-  func rows(among values: [Value]) -> SampleRows {
-    let wanted = values.map { Self.number($0, order) }
+  func rows(among values: [Value]) -> SampleRows { rows(among: values.map { Self.number($0, order) }) }
+
+  /// The rows whose value is that of some rows in another sample; nil if the two cannot be compared.
+  func rows(among chosen: SampleRows, of other: SampleColumn) -> SampleRows? {
+    guard order == other.order else { return nil }
+    return rows(among: other.numbers.indices.filter((chosen & other.present).has).map { other.numbers[$0] })
+  }
+
+  private func rows(among wanted: [Int64]) -> SampleRows {
     // Most rows are none of them, which one bit tells.
     func bit(_ number: Int64) -> Int { Int(ValueOrder.mix(UInt64(bitPattern: number)) & 1023) }
     var some = [Bool](repeating: false, count: 1024)

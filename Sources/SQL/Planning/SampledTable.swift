@@ -23,6 +23,8 @@ final class SampledTable {
   private let sample: RowSample
   /// How many of its rows are looked at.
   let count: Int
+  /// Whether those were all of the table's, and few have come since.
+  let isWhole: Bool
   private let table: TableDescriptor
   private let base: FrameSlot
   private let format: TextFormat
@@ -30,15 +32,19 @@ final class SampledTable {
   private lazy var arena = Arena(initialBytes: 256)
   private var trials: [Trial] = []
 
-  /// Nil where there is no sample, or one too small to tell anything.
+  /// Fewer rows say nothing of others.
+  static let leastRows = 20
+
+  /// Nil where there is no sample.
   ///
   /// - Parameter most: how many rows are looked at for each predicate.
   init?(_ statistics: TableStatistics?, _ table: TableDescriptor, at base: FrameSlot, format: TextFormat, most: Int) {
-    guard let statistics, !statistics.isStale, case let sample = statistics.sample, sample.rows.count >= 20 else {
+    guard let statistics, !statistics.isStale, case let sample = statistics.sample, !sample.rows.isEmpty else {
       return nil
     }
     self.sample = sample
     count = min(sample.rows.count, most)
+    isWhole = Double(count) >= max(statistics.rows * 0.9, statistics.counted)
     self.table = table
     self.base = base
     self.format = format
@@ -53,8 +59,8 @@ final class SampledTable {
     return formula < seen ? (formula * seen).squareRoot() : seen
   }
 
-  /// How many rows satisfy all of the conditions that can be tried; those, and the others.
-  func hits(_ conditions: [TypedExpression]) -> (hits: Int, tried: [TypedExpression], rest: [TypedExpression]) {
+  /// The rows that satisfy all of the conditions that can be tried; those, and the others.
+  func hits(_ conditions: [TypedExpression]) -> (rows: SampleRows, tried: [TypedExpression], rest: [TypedExpression]) {
     var tried: [TypedExpression] = []
     var rest: [TypedExpression] = []
     var open: [Int] = []
@@ -73,7 +79,7 @@ final class SampledTable {
       run(&trials[place], on: rows)
       rows &= trials[place].holds
     }
-    return (rows.rowCount, tried, rest)
+    return (rows, tried, rest)
   }
 
   /// The place of the predicate's trial; nil if it cannot be tried.
@@ -148,7 +154,7 @@ final class SampledTable {
     return datum.value(in: arena)
   }
 
-  private func column(_ subject: TypedExpression) -> SampleColumn? {
+  func column(_ subject: TypedExpression) -> SampleColumn? {
     guard let slot = subject.withoutRelabel.columnSlot, let order = ValueOrder(subject.type.id),
       order == ValueOrder(table.columns[slot - base].type.id)
     else { return nil }

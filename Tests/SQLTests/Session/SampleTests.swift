@@ -58,6 +58,36 @@ import Testing
     #expect(count > 2 && estimate(session, condition) == count)
   }
 
+  /// Nine orders in ten are done, and all that are lost are late.
+  private func orders(_ count: Int) throws -> SQLSession {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE status (id int PRIMARY KEY, name text);
+      INSERT INTO status VALUES (1, 'done'), (2, 'open'), (3, 'lost'), (4, 'new'), (5, 'held');
+      CREATE TABLE o AS SELECT i AS id, CASE WHEN i % 100 = 0 THEN 3 WHEN i % 10 = 0 THEN 2 ELSE 1 END AS status,
+        i % 25 = 0 AS late FROM generate_series(1, \(count)) i;
+      CREATE INDEX by_status ON o (status); ANALYZE
+      """)
+    return session
+  }
+
+  @Test(arguments: ["name = 'done'", "name = 'lost'", "name LIKE '%n%'", "name = 'lost' AND late", "name <> 'done'"])
+  func joinsWithSmallTablesAreCounted(_ condition: String) throws {
+    let session = try orders(1000)
+    let rest = "FROM o JOIN status s ON s.id = o.status WHERE \(condition)"
+    let count = session.lines("SELECT count(*) \(rest)")[1]
+    #expect(session.lines("EXPLAIN SELECT * \(rest)")[1].contains("rows=\(count))"))
+  }
+
+  @Test func rareKeysOfSmallTablesAreLookedUp() throws {
+    let session = try orders(10_000)
+    for (name, isRare) in [("done", false), ("lost", true), ("new", true)] {
+      let plan = session.lines("EXPLAIN SELECT * FROM o JOIN status s ON s.id = o.status WHERE name = '\(name)'")
+      #expect(plan.contains { $0.contains("by_status") } == isRare, "\(plan)")
+    }
+  }
+
   @Test func aNewSampleHasNewColumns() throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t AS SELECT i % 4 AS a FROM generate_series(1, 200) i; ANALYZE t")
