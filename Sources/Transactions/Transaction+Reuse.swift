@@ -40,7 +40,9 @@ extension Transaction {
     else {
       return false
     }
-    return unsafe held.isEmpty && rangeLocks.isEmpty && claim == nil && conflict == nil && phase == nil && safety == nil
+    // `== nil` would copy it.
+    guard case .none = conflict else { return false }
+    return unsafe held.isEmpty && rangeLocks.isEmpty && claim == nil && phase == nil && safety == nil
       && pendingEntry == nil && !hasPass && certifierPlace < 0
   }
 }

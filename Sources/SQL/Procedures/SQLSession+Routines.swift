@@ -79,7 +79,7 @@ extension SQLSession {
   }
   private func isSeen(_ catalog: CatalogSnapshot) -> Bool {
     guard let shared = localCatalog ?? catalogAtSnapshot?.catalog else { return false }
-    return temporary == nil ? catalog === shared : catalog === seen(shared)
+    return catalog === (hasTemporary ? seen(shared) : shared)
   }
 
   @discardableResult

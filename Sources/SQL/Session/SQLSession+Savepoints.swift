@@ -44,7 +44,7 @@ extension SQLSession {
     dropCursors(after: index)
     transaction?.rollback(to: savepoints[index].savepoint)
     ownDefinitions = savepoints[index].ownDefinitions
-    if temporary != nil { temporary = savepoints[index].temporary }
+    if hasTemporary { temporary = savepoints[index].temporary }
     catalogAtSnapshot = nil
     for name in settings.restore(savepoints[index].settings) { report(name) }
     localSettings = savepoints[index].localSettings

@@ -56,8 +56,14 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var definitionStart: CatalogSnapshot?
   /// Temporary tables and their like: see TemporaryObjects.swift.
   @safe @exclusivity(unchecked) var temporary: TemporaryObjects? {
-    didSet { if (oldValue == nil) != (temporary == nil) { cachedGeneration = .max } }
+    didSet {
+      guard hasTemporary != (temporary != nil) else { return }
+      hasTemporary.toggle()
+      cachedGeneration = .max
+    }
   }
+  /// Comparing `temporary` with nil copies it, which every statement would do several times.
+  @safe @exclusivity(unchecked) private(set) var hasTemporary = false
   /// What there was of them when the transaction began: a rollback goes back to it.
   @safe @exclusivity(unchecked) var temporaryAtBegin: TemporaryObjects?
   /// Where temporary rows lay that this transaction has made or dropped.
@@ -179,7 +185,7 @@ package final class SQLSession {
     for runner in runners { unsafe runner.reader = nil }
     endStreams()
     transaction?.rollback()
-    if temporary != nil { endTemporary() }
+    if hasTemporary { endTemporary() }
     releaseAdvisoryLocks()
     stopListening()
     stopFollowing()
@@ -276,7 +282,7 @@ package final class SQLSession {
       try checkInterrupt()
       try runDeferredChecks(transaction)
       try holdCursors()
-      if temporary != nil { try settleTemporary() }
+      if hasTemporary { try settleTemporary() }
       if notifications != nil { try stageNotifications(transaction) }
       if !transaction.rewrittenSpaces.isEmpty { stageRewriting(transaction) }
       let frequent = settings.frequent
@@ -284,7 +290,7 @@ package final class SQLSession {
       let fences = frequent.fence == nil && demandedFences.isEmpty ? [] : try holdFences()
       defer { for fence in fences { fence.rollback() } }
       if ownDefinitions != nil { try stageDefinitions(transaction) }
-      let durable = isDurable && frequent.isSynchronous && !(temporary != nil && writesOnlyTemporary(transaction))
+      let durable = isDurable && frequent.isSynchronous && !(hasTemporary && writesOnlyTemporary(transaction))
       if mayDefer, let deferral {
         if try postpone(transaction, deferral, durable: durable, tag: tag) { return }
       } else {
@@ -344,7 +350,7 @@ package final class SQLSession {
     if transaction?.state == .failed { failures += 1 }
     transaction?.rollback()
     if !rowChanges.isEmpty { returnRows(to: [:]) }
-    if transaction != nil, temporary != nil { temporary = temporaryAtBegin }
+    if transaction != nil, hasTemporary { temporary = temporaryAtBegin }
     if let settingsAtBegin, transaction != nil, settings.generation != settingsAtBegin.generation {
       for name in settings.restore(settingsAtBegin.values) { report(name) }
     }
@@ -434,7 +440,7 @@ package final class SQLSession {
   /// The catalog that the transaction sees now, with what the session has for itself.
   func catalog() throws(SQLError) -> CatalogSnapshot {
     let shared = try sharedCatalog()
-    return temporary == nil ? shared : seen(shared)
+    return hasTemporary ? seen(shared) : shared
   }
 
   /// `checksRights` false: for statements of the system's own.

@@ -156,7 +156,7 @@ extension SQLSession {
         "permission denied to create temporary tables in database \"\(database.options.name)\"")
     }
     let objects = temporary ?? TemporaryObjects(session: id)
-    if temporary == nil { temporary = objects }
+    if !hasTemporary { temporary = objects }
     return SchemaDescriptor(id: .temporarySchema, name: objects.schemaName)
   }
 

@@ -31,7 +31,7 @@ extension DefinitionRunner {
   /// Whether the definition concerns nothing but what the session has for itself: then it waits for nobody.
   func isTemporary(_ statement: Syntax.Statement) -> Bool {
     func own(_ name: Syntax.QualifiedName) -> Bool {
-      guard session.temporary != nil else { return false }
+      guard session.hasTemporary else { return false }
       return (try? session.catalog().relation(name, searchPath: session.searchPath))??.schema == .temporarySchema
     }
     func isNew(_ name: Syntax.QualifiedName, _ persistence: Syntax.Persistence) -> Bool {
