@@ -40,7 +40,8 @@ final class RowSet {
     return true
   }
 
-  func find(_ values: ValueBuffer) -> Int? { rows.first(hash(values)) { isEqual($0, values) } }
+  func find(_ values: ValueBuffer) -> Int? { find(values, hash(values)) }
+  func find(_ values: ValueBuffer, _ hash: UInt32) -> Int? { rows.first(hash) { isEqual($0, values) } }
 
   /// Whether rows, hashes and the table need more than the limit.
   var isOverLimit: Bool { RowStore.isTooMuch(store.usedBytes + store.count * 24, store.limitBytes) }
@@ -48,7 +49,7 @@ final class RowSet {
   /// The row's index, and whether it is new.
   func insert(_ values: ValueBuffer) -> (row: Int, isNew: Bool) {
     let hash = hash(values)
-    if let row = rows.first(hash, where: { isEqual($0, values) }) { return (row, false) }
+    if let row = find(values, hash) { return (row, false) }
     let row = store.addRow()
     for index in orders.indices { store.set(row, index, values[index]) }
     rows.append(hash)

@@ -4,18 +4,16 @@ internal import Values
 /// A set of rows that has to answer each question at once, and so cannot be worked through in partitions: the rows of a
 /// subquery under NOT IN, and those that a recursive UNION has given.
 ///
-/// Rows beyond work_mem lie in a temporary file, and only their hashes and places in memory, about 20 bytes a row. Finding
-/// one of them reads a few rows of the file; finding that a row is not there mostly reads nothing.
+/// Rows beyond work_mem lie in a temporary file, and only their hashes and places in memory, about 25 bytes a row. Finding
+/// one of them reads it; finding that a row is not there mostly reads nothing.
 final class SpillingSet {
-  /// So many rows are written and read together.
-  private static let pieceRows = 8
   private static let bufferSizeBytes = 256 << 10
 
   private unowned let state: ExecutionState
   private let first: RowSet
   private var disk: (file: TemporaryFile, reader: RunReader)?
   private var numbers = HashedNumbers()
-  /// Where each piece begins. The file goes on in `unwritten`, and no piece is in both.
+  /// Where each row begins. The file goes on in `unwritten`, and no row is in both.
   private var starts: [UInt64] = []
   private var unwritten: [UInt8] = []
 
@@ -25,11 +23,15 @@ final class SpillingSet {
   }
 
   func contains(_ values: ValueBuffer) throws(SQLError) -> Bool {
-    if first.find(values) != nil { return true }
+    try contains(values, first.hash(values))
+  }
+
+  private func contains(_ values: ValueBuffer, _ hash: UInt32) throws(SQLError) -> Bool {
+    if first.find(values, hash) != nil { return true }
     guard let (file, reader) = disk else { return false }
-    let found = try numbers.first(first.hash(values)) { (number) throws(SQLError) in
-      move(reader, to: number / Self.pieceRows, of: file)
-      for _ in 0...number % Self.pieceRows where try !reader.advance() { throw RunReader.damaged() }
+    let found = try numbers.first(hash) { (number) throws(SQLError) in
+      move(reader, to: number, of: file)
+      guard try reader.advance() else { throw RunReader.damaged() }
       return first.isEqual(values) { reader.values[$0] }
     }
     return found != nil
@@ -46,9 +48,10 @@ final class SpillingSet {
       }
       return true
     }
-    if try contains(values) { return false }
-    if numbers.count % Self.pieceRows == 0 { try beginPiece(of: file) }
-    numbers.append(first.hash(values))
+    let hash = first.hash(values)
+    if try contains(values, hash) { return false }
+    try beginRow(of: file)
+    numbers.append(hash)
     SpilledRuns.encode(values.count, &unwritten) { values[$0] }
     return true
   }
@@ -67,7 +70,7 @@ final class SpillingSet {
     return false
   }
 
-  private func beginPiece(of file: TemporaryFile) throws(SQLError) {
+  private func beginRow(of file: TemporaryFile) throws(SQLError) {
     guard numbers.count < HashedNumbers.most else {
       throw SQLError(
         .outOfMemory, "a subquery of IN or a recursive UNION has more than \(HashedNumbers.most) different rows",
@@ -82,9 +85,9 @@ final class SpillingSet {
     starts.append(file.sizeBytes + UInt64(unwritten.count))
   }
 
-  private func move(_ reader: RunReader, to piece: Int, of file: TemporaryFile) {
-    let (start, written) = (starts[piece], file.sizeBytes)
-    let end = piece + 1 < starts.count ? starts[piece + 1] : written + UInt64(unwritten.count)
+  private func move(_ reader: RunReader, to row: Int, of file: TemporaryFile) {
+    let (start, written) = (starts[row], file.sizeBytes)
+    let end = row + 1 < starts.count ? starts[row + 1] : written + UInt64(unwritten.count)
     if start < written {
       reader.move(to: start..<end)
     } else {

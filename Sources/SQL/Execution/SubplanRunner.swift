@@ -204,7 +204,8 @@ final class SubplanRunner {
         extremes?.add(values[0])
       } else if let set, !isNull {
         try set.insert(values)
-      } else {
+      } else if set == nil || columns.count > 1 || kept.count == 0 {
+        // Beside a set of single values one null says all.
         unsafe try kept.add(values.buffer)
       }
     }
