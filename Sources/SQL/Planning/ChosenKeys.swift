@@ -7,12 +7,15 @@ internal import Values
 struct ChosenKeys {
   /// Among more, rare and frequent ones even out.
   private static let mostKeys = 64
+  /// How much rarer than the average keys may count as. One UPDATE of the small table can make a condition choose the most
+  /// frequent key instead, and neither samples nor kept plans learn of it.
+  private static let mostRarity = 8.0
 
   /// The column that refers to them.
   let slot: FrameSlot
   /// How many different values it would have, were all as frequent as these: in all of its table, and in the rows that the
   /// table's own conditions leave.
-  let distinct: (ofAll: Double, ofChosen: Double)
+  let distinct: (ofAll: Double, ofPassing: Double)
 
   /// - Parameter rows: what is expected of each relation.
   init?(_ equal: JoinCluster.EqualityClass, in cluster: JoinCluster, _ planner: Planner, rows: (Int) -> Double) {
@@ -20,7 +23,8 @@ struct ChosenKeys {
       member.column.columnSlot.flatMap(planner.tableColumn).map { $0.uniquePlaces.contains($1) } ?? false
     }
     func sample(_ member: JoinCluster.Member) -> SampledTable? {
-      guard case .scan(let scan) = cluster.leaves[member.leaf].plan,
+      // Samples are of the present, and EXPLAIN is not to tell of rows that policies hide.
+      guard case .scan(let scan) = cluster.leaves[member.leaf].plan, scan.asOf == nil, scan.guards.isEmpty,
         let slot = member.column.columnSlot, scan.table.columns.indices.contains(slot - scan.base)
       else { return nil }
       return planner.sample(of: scan)
@@ -35,13 +39,15 @@ struct ChosenKeys {
     guard untried.isEmpty, (1...Self.mostKeys).contains(chosen.rowCount), let keys = small.column(key.column),
       let referring = large.column(reference.column)?.rows(among: chosen, of: keys)
     else { return nil }
-    let share = SampledTable.fraction(
-      referring.rowCount, of: large.count, formula: Double(chosen.rowCount) / Double(small.count))
+    let average = Double(chosen.rowCount) / Double(small.count)
+    func share(_ hits: SampleRows, of count: Int, otherwise: Double) -> Double {
+      max(SampledTable.fraction(hits.rowCount, of: count, formula: otherwise), average / Self.mostRarity)
+    }
+    let ofAll = share(referring, of: large.count, otherwise: average)
     let passing = large.hits(cluster.leaves[reference.leaf].filters).rows
-    let passingShare =
-      passing.rowCount < 3
-      ? share : SampledTable.fraction((referring & passing).rowCount, of: passing.rowCount, formula: share)
+    let ofPassing = passing.rowCount < 3 ? ofAll : share(referring & passing, of: passing.rowCount, otherwise: ofAll)
     self.slot = slot
-    distinct = (max(rows(key.leaf), 1) / share, rows(key.leaf) / passingShare)
+    // Lookups are costed as one at least, however few rows are expected to ask.
+    distinct = (max(rows(key.leaf), 1) / ofAll, rows(key.leaf) / ofPassing)
   }
 }

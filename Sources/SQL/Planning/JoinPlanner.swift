@@ -70,11 +70,14 @@ final class JoinPlanner {
   }
 
   private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?) -> JoinOrder.Class {
-    JoinOrder.Class(
-      known.members.map { member in
-        .init(
-          member.leaf,
-          distinct: chosen?.distinct.ofChosen ?? planner.distinctValues(member.column) ?? bases[member.leaf].rows)
+    let counts = known.members.map { chosen?.distinct.ofPassing ?? planner.distinctValues($0.column) }
+    return JoinOrder.Class(
+      zip(known.members, counts).map { member, count in
+        if let count { return .init(member.leaf, distinct: count) }
+        // Nothing is known of a partitioned table's columns. Mostly they refer to what they are joined with.
+        let isPartitioned = cluster.leaves[member.leaf].plan.scannedTable?.table.isPartitioned == true
+        let most = isPartitioned ? counts.compactMap(\.self).max() : nil
+        return .init(member.leaf, distinct: min(bases[member.leaf].rows, most ?? .infinity))
       })
   }
 

@@ -19,7 +19,8 @@ extension Planner {
     // Where there is nothing to order, a rough idea is enough: the statement may take less time than a look at all rows.
     let most = binder.scannedTables.count > 1 ? 1024 : 256
     let sample = SampledTable(
-      known(scan.table), scan.table, at: scan.base, format: binder.resolver.format, most: most)
+      known(scan.table), scan.table, at: scan.base, format: binder.resolver.format, most: most,
+      isGuarded: !scan.guards.isEmpty)
     samples[scan.table.id, default: [:]][scan.base] = .some(sample)
     return sample
   }

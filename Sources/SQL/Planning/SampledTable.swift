@@ -28,6 +28,7 @@ final class SampledTable {
   private let table: TableDescriptor
   private let base: FrameSlot
   private let format: TextFormat
+  private let isGuarded: Bool
   private lazy var values = ValueBuffer(base + table.columns.count)
   private lazy var arena = Arena(initialBytes: 256)
   private var trials: [Trial] = []
@@ -37,8 +38,13 @@ final class SampledTable {
 
   /// Nil where there is no sample.
   ///
-  /// - Parameter most: how many rows are looked at for each predicate.
-  init?(_ statistics: TableStatistics?, _ table: TableDescriptor, at base: FrameSlot, format: TextFormat, most: Int) {
+  /// - Parameters:
+  ///   - most: how many rows are looked at for each predicate.
+  ///   - isGuarded: policies hide rows. As in PostgreSQL, only comparisons are then estimated by them.
+  init?(
+    _ statistics: TableStatistics?, _ table: TableDescriptor, at base: FrameSlot, format: TextFormat, most: Int,
+    isGuarded: Bool
+  ) {
     guard let statistics, !statistics.isStale, case let sample = statistics.sample, !sample.rows.isEmpty else {
       return nil
     }
@@ -48,6 +54,7 @@ final class SampledTable {
     self.table = table
     self.base = base
     self.format = format
+    self.isGuarded = isGuarded
   }
 
   /// What a sample says of a table, of which `formula` says what it can without one. Few hits are weak evidence: a value that
@@ -162,7 +169,7 @@ final class SampledTable {
   }
 
   private func canTry(_ predicate: TypedExpression) -> Bool {
-    predicate.contains(\.isColumn)
+    predicate.contains(\.isColumn) && !(isGuarded && predicate.contains { !$0.isLeakproofStep })
       && !predicate.contains { part in
         switch part.node {
         case .column(let slot):

@@ -58,15 +58,15 @@ import Testing
     #expect(count > 2 && estimate(session, condition) == count)
   }
 
-  /// Nine orders in ten are done, and all that are lost are late.
+  /// Most orders are done, and all that are lost are late.
   private func orders(_ count: Int) throws -> SQLSession {
     let session = try TestSQL().session()
     _ = session.lines(
       """
       CREATE TABLE status (id int PRIMARY KEY, name text);
       INSERT INTO status VALUES (1, 'done'), (2, 'open'), (3, 'lost'), (4, 'new'), (5, 'held');
-      CREATE TABLE o AS SELECT i AS id, CASE WHEN i % 100 = 0 THEN 3 WHEN i % 10 = 0 THEN 2 ELSE 1 END AS status,
-        i % 25 = 0 AS late FROM generate_series(1, \(count)) i;
+      CREATE TABLE o AS SELECT i AS id, CASE WHEN i % 30 = 0 THEN 3 WHEN i % 10 = 0 THEN 2 ELSE 1 END AS status,
+        i % 15 = 0 AS late FROM generate_series(1, \(count)) i;
       CREATE INDEX by_status ON o (status); ANALYZE
       """)
     return session
@@ -86,6 +86,45 @@ import Testing
       let plan = session.lines("EXPLAIN SELECT * FROM o JOIN status s ON s.id = o.status WHERE name = '\(name)'")
       #expect(plan.contains { $0.contains("by_status") } == isRare, "\(plan)")
     }
+  }
+
+  private func joined(_ session: SQLSession, _ table: String, _ name: String) throws -> Int {
+    let plan = session.lines("EXPLAIN SELECT * FROM \(table) o JOIN status s ON s.id = o.status WHERE name = '\(name)'")
+    return try #require(plan.joined().firstMatch(of: #/rows=(\d+)/#).flatMap { Int($0.1) })
+  }
+
+  @Test func keysThatNothingRefersToAreNotTakenForAbsent() throws {
+    #expect(try joined(orders(1000), "o", "new") == 25)
+  }
+
+  @Test func joinsTellNothingOfHiddenKeys() throws {
+    let session = try orders(1000)
+    _ = session.lines(
+      "CREATE ROLE u; GRANT SELECT ON o, status TO u; ALTER TABLE status ENABLE ROW LEVEL SECURITY;"
+        + "CREATE POLICY p ON status USING (name = current_user); SET ROLE u")
+    #expect(try joined(session, "o", "done") == joined(session, "o", "unknown"))
+  }
+
+  @Test func underPoliciesOnlyComparisonsAreTried() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t AS SELECT 'u' || i % 2 AS owner, 'v' || i % 5 AS v FROM generate_series(1, 200) i; ANALYZE t;
+      CREATE ROLE u1; GRANT SELECT ON t TO u1; ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY p ON t USING (owner = current_user::text); SET ROLE u1
+      """)
+    #expect(estimate(session, "v = 'v1'") == 20)
+    #expect(estimate(session, "v LIKE '%1'") == 5 && estimate(session, "v LIKE '%9'") == 5)
+  }
+
+  @Test func partitionedTablesReferToWhatTheyAreJoinedWith() throws {
+    let session = try orders(1000)
+    _ = session.lines(
+      """
+      CREATE TABLE p (LIKE o) PARTITION BY LIST (late); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (true);
+      CREATE TABLE p2 PARTITION OF p DEFAULT; INSERT INTO p TABLE o; ANALYZE
+      """)
+    #expect(try joined(session, "p", "open") == 200)
   }
 
   @Test func aNewSampleHasNewColumns() throws {
