@@ -328,7 +328,8 @@ final class NumberState: StateMachine, ReplicatedState {
     #expect(group.wait("a new state", { group.logs[victim].transferCounts.installed == 1 }))
     #expect(group.wait("equal states", { group.areEqual }))
     #expect(group.notes.withLock { $0.contains { $0.contains("differs") } })
-    #expect(group.logs.allSatisfy { $0.transferCounts.digestsDiffered > 0 })
+    // Each node compares on a thread of its own: the repair waits for none of the others.
+    #expect(group.wait("all verdicts", { group.logs.allSatisfy { $0.transferCounts.digestsDiffered > 0 } }))
     // Whoever is asked says who differed, until it is compared again.
     try group.commit("and again")
     #expect(
