@@ -11,14 +11,16 @@ struct ChosenKeys {
   /// frequent key instead, and neither samples nor kept plans learn of it.
   private static let mostRarity = 8.0
 
+  /// The small table's place in the join, and how many of its rows are chosen.
+  let leaf: Int
+  let count: Double
   /// The column that refers to them.
   let slot: FrameSlot
   /// How many different values it would have, were all as frequent as these: in all of its table, and in the rows that the
   /// table's own conditions leave.
   let distinct: (ofAll: Double, ofPassing: Double)
 
-  /// - Parameter rows: what is expected of each relation.
-  init?(_ equal: JoinCluster.EqualityClass, in cluster: JoinCluster, _ planner: Planner, rows: (Int) -> Double) {
+  init?(_ equal: JoinCluster.EqualityClass, in cluster: JoinCluster, _ planner: Planner) {
     func isKey(_ member: JoinCluster.Member) -> Bool {
       member.column.columnSlot.flatMap(planner.tableColumn).map { $0.uniquePlaces.contains($1) } ?? false
     }
@@ -47,7 +49,8 @@ struct ChosenKeys {
     let passing = large.hits(cluster.leaves[reference.leaf].filters).rows
     let ofPassing = passing.rowCount < 3 ? ofAll : share(referring & passing, of: passing.rowCount, otherwise: ofAll)
     self.slot = slot
-    // Lookups are costed as one at least, however few rows are expected to ask.
-    distinct = (max(rows(key.leaf), 1) / ofAll, rows(key.leaf) / ofPassing)
+    leaf = key.leaf
+    count = Double(chosen.rowCount)
+    distinct = (count / ofAll, count / ofPassing)
   }
 }

@@ -39,7 +39,8 @@ final class JoinPlanner {
       base.cost = JoinPlanner.cost(base)
       bases.append(base)
     }
-    chosenKeys = cluster.classes.map { ChosenKeys($0, in: cluster, planner) { bases[$0].rows } }
+    chosenKeys = cluster.classes.map { ChosenKeys($0, in: cluster, planner) }
+    for case let chosen? in chosenKeys { bases[chosen.leaf].rows = chosen.count }
     order.classes = zip(cluster.classes, chosenKeys).map(size)
     for (index, condition) in cluster.conditions.enumerated() {
       // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
