@@ -43,6 +43,8 @@ struct AggregateStep {
   let stateOffset: Int
   /// Of a shape of its own: the argument's slot, -1 where it must be evaluated first, -2 where there is none.
   let slot: FrameSlot
+  /// Only with a slot.
+  let recent: RecentNumbers?
 
   init(_ runner: AggregateRunner) {
     unsafe self.runner = .passUnretained(runner)
@@ -54,6 +56,7 @@ struct AggregateStep {
       && runner.arguments.count <= 1
     unsafe shape = isSimple ? runner.function.shape : .other
     unsafe slot = runner.arguments.first.map { $0.column ?? -1 } ?? -2
+    unsafe recent = slot >= 0 ? runner.buffered?.recent : nil
   }
 }
 

@@ -319,6 +319,11 @@ final class AggregateSource: EvaluatingSource {
       if let filter = unsafe step.filter, unsafe try !holds(filter) { continue }
       let state = unsafe start + step.stateOffset
       if case .other = unsafe step.shape {
+        if let recent = unsafe step.recent, case let value = unsafe frame[step.slot], !value.isNull,
+          unsafe !recent.insert(value.int, into: group)
+        {
+          continue
+        }
         unsafe try call(step, state, group)
         continue
       }

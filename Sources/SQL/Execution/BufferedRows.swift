@@ -9,11 +9,13 @@ internal import Values
 // Those of all groups lie together and are sorted once, by group first: most groups have few. When they need too much memory
 // they go to disk, in sorted runs; duplicates of rows that went are left out at the end.
 
-final class BufferedRows {
+@safe final class BufferedRows {
   /// Where the caller puts the arguments and keys of the next row.
   let row: ValueBuffer
   /// The keys of ORDER BY that are no arguments.
   let otherKeys: [CompiledExpression]
+  /// Under DISTINCT of one column of integers: those that need not be added.
+  let recent: RecentNumbers?
   private let argumentCount: Int
   private let groupColumn: Int
   private let isDistinct: Bool
@@ -26,6 +28,7 @@ final class BufferedRows {
 
   private(set) var store: RowStore
   private var hasGroups = false
+  private var lastGroup = 0
   private var distinct = HashedNumbers()
   private var runs: SpilledRuns?
 
@@ -59,13 +62,18 @@ final class BufferedRows {
     columns = [groupColumn] + (refusesDuplicates ? Array(kept.indices) : orderColumns)
     row = ValueBuffer(groupColumn + 1)
     store = RowStore(width: groupColumn + 1, limitBytes: .max)
+    let isOfIntegers = kept.count == 1 && kept[0].isColumn && ValueOrder(kept[0].type.id)?.kind == .int
+    unsafe recent = isDistinct && isOfIntegers ? RecentNumbers() : nil
   }
+
+  deinit { unsafe recent?.free() }
 
   var usedBytes: Int { store.usedBytes + distinct.usedBytes }
 
   func removeAll() {
     emptyMemory()
-    (runs, nextGroup) = (nil, 0)
+    unsafe recent?.removeAll(groupCount: lastGroup + 1)
+    (runs, nextGroup, lastGroup) = (nil, 0, 0)
   }
 
   /// Groups that come one after another use the same memory, unless it is much.
@@ -83,7 +91,7 @@ final class BufferedRows {
   func add(to group: Int) -> Bool {
     row[groupColumn] = Value(group)
     if refusesDuplicates, !enter(group) { return false }
-    if group > 0 { hasGroups = true }
+    if group > 0 { (hasGroups, lastGroup) = (true, max(group, lastGroup)) }
     keepRow()
     return true
   }

@@ -36,7 +36,7 @@ struct JoinKeys {
   func below(_ node: PlanNode, input: Int) -> JoinKeys {
     guard !wanted.isEmpty else { return self }
     switch node.kind {
-    case .filter, .gate, .sort, .members, .projectSet: return self
+    case .filter, .gate, .sort, .members, .projectSet, .thinning: return self
     case .project(_, let items):
       return items.reversed().reduce(self) { keys, item in
         keys.moved { $0 == item.slot ? item.expression.withoutRelabel.columnSlot : $0 }

@@ -120,16 +120,20 @@ final class KeyBounds {
   func prefixes(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> [[UInt8]] {
     var prefixes: [[UInt8]] = [prefix]
     for (index, bound) in equal.enumerated() {
-      let encodings = try self.encodings(bound, columns[index], frame, &context)
+      let encodings = try self.encodings(
+        bound, columns[index], behind: prefixes.count == 1 ? prefixes[0] : [], frame, &context)
       if encodings.isEmpty { return [] }
-      if encodings.count == 1 {
+      if prefixes.count == 1 {
+        if encodings.count > 1 { try StatementMemory.require(encodings.count * 128) }
+        prefixes = encodings
+      } else if encodings.count == 1 {
         for position in prefixes.indices { prefixes[position] += encodings[0] }
       } else {
         // Arrays whose lengths the plan did not know. Not reserved at once: without a bound on memory that could trap.
         try StatementMemory.require(min(prefixes.count * encodings.count, 1 << 40) * 128)
         var longer: [[UInt8]] = []
         for prefix in prefixes {
-          if prefixes.count > 1 { try context.stop.check() }
+          try context.stop.check()
           for encoding in encodings { longer.append(prefix + encoding) }
         }
         prefixes = longer
@@ -209,23 +213,26 @@ final class KeyBounds {
     return range.isEmpty ? nil : range
   }
 
-  private func encode(_ value: Value, _ column: KeyColumn) -> [UInt8] {
+  private func encode(_ value: Value, _ column: KeyColumn, behind prefix: [UInt8] = []) -> [UInt8] {
     unsafe part.removeAll()
+    if !prefix.isEmpty { unsafe part.append(prefix) }
     unsafe KeyCodec.append(value, column, to: &part)
     return unsafe part.array
   }
 
   /// The different encodings of an equality's values, in order.
   private func encodings(
-    _ bound: Equal, _ column: KeyColumn, _ frame: Frame, _ context: inout EvaluationContext
+    _ bound: Equal, _ column: KeyColumn, behind prefix: [UInt8], _ frame: Frame, _ context: inout EvaluationContext
   ) throws(SQLError) -> [[UInt8]] {
     var found: [[UInt8]] = []
+    var numbers: [Int64] = []
     func add(_ value: Value) {
-      if !value.isNull, KeyBounds.fit(value, column) == .fits { found.append(encode(value, column)) }
+      guard !value.isNull, KeyBounds.fit(value, column) == .fits else { return }
+      if value.kind == .int { numbers.append(value.int) } else { found.append(encode(value, column, behind: prefix)) }
     }
     switch bound {
     case .one(let expression): add(try expression.value(frame, &context))
-    case .null: found.append(encode(.null, column))
+    case .null: found.append(encode(.null, column, behind: prefix))
     case .list(let list): for item in list { add(try item.value(frame, &context)) }
     case .constants(let constants): for index in 0..<constants.count { add(constants[index]) }
     case .array(let expression, _):
@@ -234,8 +241,16 @@ final class KeyBounds {
       let view = try ArrayView(array.bytes)
       for index in 0..<view.count { add(try view.value(index)) }
     }
-    guard found.count > 1 else { return found }
-    found.sort { a, b in Bytes.with(a) { a in Bytes.with(b) { a.compare($0) < 0 } } }
+    // Numbers are put in order far more quickly than their encodings.
+    numbers.sort()
+    if column.descending { numbers.reverse() }
+    found.reserveCapacity(found.count + numbers.count)
+    for place in numbers.indices where place == 0 || numbers[place] != numbers[place - 1] {
+      found.append(encode(Value(numbers[place]), column, behind: prefix))
+    }
+    func precedes(_ a: [UInt8], _ b: [UInt8]) -> Bool { Bytes.with(a) { a in Bytes.with(b) { a.compare($0) < 0 } } }
+    if found.indices.dropFirst().allSatisfy({ precedes(found[$0 - 1], found[$0]) }) { return found }
+    found.sort(by: precedes)
     var unique: [[UInt8]] = []
     for encoding in found where unique.last != encoding { unique.append(encoding) }
     return unique

@@ -5,7 +5,7 @@ internal import Values
 /// join, or a correlated subquery.
 ///
 /// Whether values repeat shows only while it runs. Keeping rows spends credit, and finding them earns more; without credit the
-/// input's rows just pass.
+/// input's rows just pass, unless the same values come twice in a row.
 final class MemoizeSource: RowSource {
   private enum Phase { case passing, keeping, giving }
   /// Statements of a few rows allocate nothing.
@@ -23,6 +23,7 @@ final class MemoizeSource: RowSource {
   private var credit = 0
   /// Nil before the first hit.
   private var missesSinceHit: Int?
+  private var lastMissed: UInt32?
   private var generation = -1
   /// `set_config()` may change the rows in the middle of a statement.
   private var settings: UInt64 = 0
@@ -67,8 +68,9 @@ final class MemoizeSource: RowSource {
       if let missesSinceHit, missesSinceHit > table.count { forget() }
       return
     }
-    guard credit > 0 else { return }
-    credit -= 1
+    defer { lastMissed = hash }
+    guard credit > 0 || hash == lastMissed else { return }
+    credit = max(0, credit - 1)
     table.begin(frame, hash)
     phase = .keeping
   }

@@ -505,7 +505,8 @@ final class IndexScanSource: TableSource {
   /// Puts the row under `rowKey`, of the entry at `place`, into the frame; false if the filter does not let it pass.
   private func readRow(_ place: Int, isRemembered: Bool) throws(SQLError) -> Bool {
     fetchCount += 1
-    if fetchCount > NeighbourRows.leastRows, !isRemembered {
+    // A few rows for each key of a short list end before a trial has paid.
+    if fetchCount > NeighbourRows.leastRows &+ 4 &* min(nextRange &- 1, NeighbourRows.leastRows), !isRemembered {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
       if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
     }

@@ -78,6 +78,7 @@ struct SourceBuilder {
     case .materialize(let input, let slots):
       return MaterializeSource(state, try source(of: input), slots, isSteady: input.isSteady)
     case .memoize(let input, let plan): return MemoizeSource(state, try source(of: input), plan)
+    case .thinning(let input, let slots): return ThinningSource(state, try source(of: input), slots)
     case .aggregate(let aggregate, let input, let strategy):
       return try AggregateSource(state, aggregate, try source(of: input), strategy)
     case .window(let window, let input, let saved):

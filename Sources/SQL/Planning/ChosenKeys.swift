@@ -21,9 +21,6 @@ struct ChosenKeys {
   let distinct: (ofAll: Double, ofPassing: Double)
 
   init?(_ equal: JoinCluster.EqualityClass, in cluster: JoinCluster, _ planner: Planner) {
-    func isKey(_ member: JoinCluster.Member) -> Bool {
-      member.column.columnSlot.flatMap(planner.tableColumn).map { $0.uniquePlaces.contains($1) } ?? false
-    }
     func sample(_ member: JoinCluster.Member) -> SampledTable? {
       // Samples are of the present, and EXPLAIN is not to tell of rows that policies hide.
       guard case .scan(let scan) = cluster.leaves[member.leaf].plan, scan.asOf == nil, scan.guards.isEmpty,
@@ -31,9 +28,9 @@ struct ChosenKeys {
       else { return nil }
       return planner.sample(of: scan)
     }
-    guard equal.members.count == 2, let key = equal.members.first(where: isKey),
+    guard equal.members.count == 2, let key = equal.members.first(where: { planner.isKey($0.column) }),
       !cluster.leaves[key.leaf].filters.isEmpty, let small = sample(key), small.isWhole,
-      let reference = equal.members.first(where: { !isKey($0) }), let slot = reference.column.columnSlot,
+      let reference = equal.members.first(where: { !planner.isKey($0.column) }), let slot = reference.column.columnSlot,
       let large = sample(reference), large.count >= SampledTable.leastRows
     else { return nil }
     let (chosen, _, untried) = small.hits(cluster.leaves[key.leaf].filters)

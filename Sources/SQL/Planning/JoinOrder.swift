@@ -3,7 +3,8 @@
 // Trying all orders of n relations takes exponential time. Instead, a line is made of them in a greedy way, beginning with each
 // in turn: the next is always the connected one that leaves the fewest rows. Over each line dynamic programming then finds the
 // cheapest tree whose parts are intervals of it (after Neumann and Radke, Adaptive Optimization of Very Large Join Queries,
-// 2018): n lines of n³/6 steps. Every order of two or three relations is among them.
+// 2018): n lines of n³/6 steps. Every order of two or three relations is among them. Where the best is
+// costly, its line is made once more, with the next always the one that takes the most rows away for what it costs.
 //
 // Sizes. The rows of a set of relations do not depend on the order in which they were joined: their product, times what each
 // condition leaves. Equalities of columns make classes (a = b and b = c: one class of three), and a class that has k of its
@@ -91,6 +92,8 @@ package struct JoinOrder {
 
   package static let mostRelations = 60
   private static let mostSteps = 60_000
+  /// About a millisecond.
+  private static let costWorthRanking = 12_000.0
 
   private struct Part {
     var set: RelationSet
@@ -172,36 +175,49 @@ package struct JoinOrder {
     guard relations.count > 1 else { return relations.isEmpty ? nil : (.relation(0), relations[0].cost) }
     let steps = relations.count * relations.count * relations.count / 6 + 1
     var left = max(1, JoinOrder.mostSteps / steps)
-    var found: (tree: Tree, cost: Double)?
+    var found: (tree: Tree, cost: Double, first: Int)?
     let free = relations.indices.filter { relations[$0].requires == 0 }
     for first in free.sorted(by: { relations[$0].rows < relations[$1].rows }) where left > 0 {
       left -= 1
       guard !mustStop() else { return nil }
       guard let line = line(from: first), let tree = cheapest(line) else { continue }
-      if found == nil || tree.cost < found!.cost { found = tree }
+      if found == nil || tree.cost < found!.cost { found = (tree.tree, tree.cost, first) }
     }
-    return found
+    guard let found else { return nil }
+    if relations.count > 3, found.cost > Self.costWorthRanking,
+      let ranked = line(from: found.first, byRank: true).flatMap(cheapest), ranked.cost < found.cost
+    {
+      return ranked
+    }
+    return (found.tree, found.cost)
   }
 
   /// The relations one after another, each connected with those before it where there is such a one.
-  private func line(from first: Int) -> [Int]? {
+  private func line(from first: Int, byRank: Bool = false) -> [Int]? {
     var order = [first]
     var set = bit(first)
     while order.count < relations.count {
       guard !mustStop() else { return nil }
-      var best: (relation: Int, isConnected: Bool, rows: Double)?
+      var best: (relation: Int, isConnected: Bool, weight: Double)?
       for next in relations.indices where set & bit(next) == 0 && relations[next].requires & ~set == 0 {
         let isConnected = areConnected(set, bit(next))
         if let best, best.isConnected, !isConnected { continue }
-        let rows = rows(set | bit(next))
-        if let known = best, known.isConnected == isConnected, known.rows <= rows { continue }
-        best = (next, isConnected, rows)
+        let weight = byRank ? rank(of: next, behind: set) : rows(set | bit(next))
+        if let known = best, known.isConnected == isConnected, known.weight <= weight { continue }
+        best = (next, isConnected, weight)
       }
       guard let best else { return nil }
       order.append(best.relation)
       set |= bit(best.relation)
     }
     return order
+  }
+
+  /// The rows that joining a relation adds, for each unit of its cost (Ibaraki and Kameda, 1984).
+  private func rank(of relation: Int, behind set: RelationSet) -> Double {
+    let (before, after) = (rows(set), rows(set | bit(relation)))
+    let own = Part(set: bit(relation), rows: relations[relation].rows, cost: relations[relation].cost)
+    return (after - before) / max(cost(Part(set: set, rows: before, cost: 0), own, after), 1)
   }
 
   /// Dynamic programming over the intervals of `line`.

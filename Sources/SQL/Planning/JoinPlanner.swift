@@ -22,6 +22,12 @@ final class JoinPlanner {
   private var order = JoinOrder()
   /// For each class.
   private var chosenKeys: [ChosenKeys?] = []
+  /// For each class, the tables in which its column is not unique.
+  private lazy var referring: [RelationSet] = cluster.classes.map { known in
+    known.members.reduce(0) {
+      planner.isKey($1.column) || cluster.leaves[$1.leaf].plan.scannedTable == nil ? $0 : $0 | bit($1.leaf)
+    }
+  }
   private lazy var steady = planner.steadyRelations(of: cluster)
   private lazy var isRepeatable: Bool =
     !planner.binder.callsVolatileRoutines && !cluster.conditions.contains(where: \.expression.callsVolatile)
@@ -36,6 +42,9 @@ final class JoinPlanner {
     made = Array(repeating: [], count: cluster.leaves.count)
     for (index, leaf) in cluster.leaves.enumerated() {
       var base = planner.plan(leaf.plan, needed: cluster.needed(behind: bit(index)), filters: leaf.filters)
+      if leaf.kind == .semi || leaf.kind == .anti {
+        base = planner.thinned(base, of: leaf.plan, computed: leaf.filters + leaf.on)
+      }
       base.cost = JoinPlanner.cost(base)
       bases.append(base)
     }
@@ -55,7 +64,9 @@ final class JoinPlanner {
     }
     for index in cluster.leaves.indices { addRelation(index) }
     order.mustStop = { planner.mustStop(after: 256) }
-    order.lookup = { [unowned self] relation, others in self.lookup(relation, from: others)?.cost }
+    order.lookup = { [unowned self] relation, others in
+      self.lookup(relation, from: others).map { self.cost(of: $0, relation, from: others) }
+    }
   }
 
   private func bit(_ relation: Int) -> RelationSet { 1 << RelationSet(relation) }
@@ -309,8 +320,10 @@ final class JoinPlanner {
     }
     if leaf.isLateral { return planner.filtered(bases[relation], conditions) }
     guard !conditions.isEmpty else { return nil }
-    return planner.lookup(
-      derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: leaf.filters + conditions)
+    let filters = leaf.filters + conditions
+    let found = planner.lookup(derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: filters)
+    guard leaf.kind == .semi || leaf.kind == .anti else { return found }
+    return found.map { planner.thinned($0, of: leaf.plan, computed: filters) }
   }
 
   /// A lookup that ends with its first row. With a filter that may come late, or never.
@@ -404,16 +417,46 @@ final class JoinPlanner {
       let one = makeLookup(leaf, from: a.set, needed: join.needed)
     else { return nil }
     let asked = a.node.rows * min(1, (taken ?? .infinity) / max(join.rows, 1))
+    let isOne = if case .scan(let plan) = one.kind { plan.path.isPoint } else { false }
     let kept = planner.memoized(
       one, of: cluster.leaves[leaf], by: join.conditions, outer: (asked, a.slots),
-      saved: b.slots.intersection(join.needed).sorted())
+      saved: b.slots.intersection(join.needed).sorted(),
+      before: !isOne && (a.leaf == nil || isManyToMany(leaf, a.set)) ? a.node : nil)
     var node = loop(join, a.node, kept?.node ?? one, b.slots)
+    node.cost += max(a.node.rows, 1) * (cost(of: one, leaf, from: a.set) - one.cost)
+    if !isOne { node.fanOut = fanOut(a, leaf, join) }
     // Where there can be a hash table, that is the safer way: it costs the same however many values there turn out to be.
     if let kept, !join.conditions.contains(where: { $0.equated != nil }) {
       let hit = Planner.Cost.hashProbe + one.rows * Planner.Cost.output
       node.cost -= (asked - kept.misses) * max(0, one.cost - hit)
     }
     return node
+  }
+
+  /// What a lookup costs for one row of `others`. A film that is reached by its words is likely to have many, and then more parts
+  /// than the average, too. Samples are too small to tell how many: twice as many are assumed.
+  private func cost(of one: PlanNode, _ relation: Int, from others: RelationSet) -> Double {
+    isManyToMany(relation, others) ? one.cost + max(0, one.cost - Planner.Cost.seek) : one.cost
+  }
+
+  /// Whether a relation and one of `others` refer to the same thing, each with any number of rows.
+  private func isManyToMany(_ relation: Int, _ others: RelationSet) -> Bool {
+    referring.contains { $0 & bit(relation) != 0 && $0 & others != 0 }
+  }
+
+  private func fanOut(_ a: Part, _ relation: Int, _ join: Join) -> FanOut {
+    let leaf = cluster.leaves[relation]
+    let read = join.needed.union(leaf.reads).union(planner.slots(join.conditions + leaf.filters))
+    var differing = leaf.slots.intersection(join.needed)
+    for known in cluster.classes where known.relations & a.set != 0 {
+      // Equal values of other kinds can be told apart, as 1.0 and 1.00.
+      for member in known.members where [.int, .bytes].contains(ValueOrder(member.column.type.id)?.kind) {
+        differing = differing.subtracting(planner.slots(member.column))
+      }
+    }
+    return FanOut(
+      outerSlots: read.intersection(a.slots),
+      areRowsAlike: differing.isEmpty && (join.kind == .inner || join.kind == .left))
   }
 
   private func loop(_ join: Join, _ outer: PlanNode, _ one: PlanNode, _ slots: SlotSet) -> PlanNode {

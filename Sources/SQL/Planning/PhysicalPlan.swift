@@ -20,6 +20,8 @@ package struct PlanNode: Sendable {
   var isSteady = false
   /// Of a hash join: nobody can tell whether rows of the side that is not kept were computed, if they have no partner.
   var maySpareRows = false
+  /// Of a nested loop.
+  var fanOut: FanOut?
   /// Tells the nodes of one plan apart.
   let identity: Int
 
@@ -186,6 +188,8 @@ package indirect enum PhysicalOperator: Sendable {
     probeSlots: [FrameSlot])
   case materialize(PlanNode, slots: [FrameSlot])
   case memoize(PlanNode, MemoizePlan)
+  /// Without most of the rows that repeat others in these slots.
+  case thinning(PlanNode, slots: [FrameSlot])
   case aggregate(AggregateNode, PlanNode, AggregateStrategy)
   case window(WindowNode, PlanNode, saved: [FrameSlot])
   /// `saved` are kept only where the input is not in order, and too large for memory.
@@ -292,7 +296,7 @@ extension PhysicalOperator {
     switch self {
     case .oneRow, .empty, .scan, .system, .values, .constants, .function, .common, .working: []
     case .filter(let input, _), .gate(let input, _), .project(let input, _), .projectSet(let input, _),
-      .materialize(let input, _), .memoize(let input, _),
+      .materialize(let input, _), .memoize(let input, _), .thinning(let input, _),
       .aggregate(_, let input, _), .window(_, let input, _), .distinct(let input, _, _, _), .sort(let input, _, _, _),
       .topN(let input, _, _, _, _), .limit(let input, _, _, _), .lock(_, let input):
       [input]

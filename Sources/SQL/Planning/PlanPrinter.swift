@@ -233,6 +233,7 @@ struct PlanPrinter {
       return "\(keys.isEmpty && kind != .full ? "Band" : "Hash")\(suffix(kind)) Join".replacingJoin
     case .materialize: return "Materialize"
     case .memoize: return "Memoize"
+    case .thinning: return "Partial Unique"
     case .aggregate(_, _, let strategy):
       return strategy == .plain ? "Aggregate" : strategy == .hashed ? "HashAggregate" : "GroupAggregate"
     case .window: return "WindowAgg"
@@ -275,6 +276,9 @@ struct PlanPrinter {
 
   private mutating func details(_ node: PlanNode, _ depth: Int) {
     var printer = ExpressionPrinter(binder, computed)
+    func names(_ slots: [FrameSlot]) -> String {
+      slots.map { printer.text(.column($0, binder.slotTypes[$0])) }.joined(separator: ", ")
+    }
     switch node.kind {
     case .empty: detail(depth, "One-Time Filter", "false")
     case .scan(let plan):
@@ -292,9 +296,8 @@ struct PlanPrinter {
     case .filter(_, let condition): detail(depth, "Filter", printer.condition(condition))
     case .nestedLoop(_, _, _, let condition, _):
       if let condition { detail(depth, "Join Filter", printer.condition(condition)) }
-    case .memoize(_, let plan):
-      let keys = plan.keys.map { printer.text(.column($0, binder.slotTypes[$0])) }
-      detail(depth, "Cache Key", keys.joined(separator: ", "))
+    case .memoize(_, let plan): detail(depth, "Cache Key", names(plan.keys))
+    case .thinning(_, let slots): if !slots.isEmpty { detail(depth, "Group Key", names(slots)) }
     case .hashJoin(_, _, _, let keys, let condition, _, _):
       let parts = keys.map { "(\(printer.text($0.probe)) = \(printer.text($0.build)))" }
       if !parts.isEmpty {
@@ -340,8 +343,7 @@ extension PhysicalOperator {
     case .scan(let plan): plan.scan.asOf.map { [$0] } ?? []
     case .system(let scan): scan.keys.map(\.value)
     case .oneRow, .empty, .filter, .gate, .nestedLoop, .hashJoin, .materialize, .memoize, .distinct, .sort, .members,
-      .common,
-      .working, .lock:
+      .thinning, .common, .working, .lock:
       []
     }
   }

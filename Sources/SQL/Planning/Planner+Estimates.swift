@@ -106,6 +106,11 @@ extension Planner {
     return known(table)?.distinct(place)
   }
 
+  /// Whether it is a column that is unique in its table.
+  func isKey(_ column: TypedExpression) -> Bool {
+    column.columnSlot.flatMap(tableColumn).map { $0.uniquePlaces.contains($1) } ?? false
+  }
+
   /// The table and place of a slot that is a table's column.
   func tableColumn(_ slot: FrameSlot) -> (TableDescriptor, Int)? {
     var among = scannedTables.indices

@@ -19,21 +19,24 @@ extension Planner {
 
   /// The inner side of a join, kept where the rows of the outer one may repeat what it reads of them.
   ///
+  /// - Parameter before: the outer side, where a lookup may find several rows. Its joins may then repeat the key of many rows
+  ///   many times, whatever averages say.
   /// - Returns: also how often it is expected to be computed.
   func memoized(
     _ inner: PlanNode, of leaf: JoinLeaf, by conditions: [TypedExpression], outer: (rows: Double, slots: SlotSet),
-    saved: [FrameSlot]
+    saved: [FrameSlot], before: PlanNode?
   ) -> (node: PlanNode, misses: Double)? {
-    guard mayMemoize, outer.rows >= Self.leastRowsMemoized else { return nil }
+    guard mayMemoize, before != nil || outer.rows >= Self.leastRowsMemoized else { return nil }
     let tests = conditions + leaf.filters
     let keys = slots(tests).union(leaf.reads).intersection(outer.slots).sorted()
     let distinct = keys.map { distinctValues(.column($0, binder.slotTypes[$0])) }
     // Columns may go together: their combinations are only known to be no fewer than the values of each.
-    guard distinct.allSatisfy({ ($0 ?? 1) <= outer.rows / 2 }), isPure(leaf.plan, tests) else { return nil }
+    let areFew = outer.rows >= Self.leastRowsMemoized && distinct.allSatisfy { ($0 ?? 1) <= outer.rows / 2 }
+    guard areFew || before?.mayRepeat(in: SlotSet(keys)) == true, isPure(leaf.plan, tests) else { return nil }
     let plan = MemoizePlan(keys: keys, saved: saved, isFirstEnough: leaf.kind == .semi || leaf.kind == .anti)
     return (
       PlanNode(.memoize(inner, plan), rows: inner.rows, startup: inner.startup, cost: inner.cost),
-      min(outer.rows, distinct.reduce(1) { $0 * ($1 ?? outer.rows) })
+      areFew ? min(outer.rows, distinct.reduce(1) { $0 * ($1 ?? outer.rows) }) : outer.rows
     )
   }
 
@@ -81,7 +84,7 @@ extension Planner {
 
   /// Whether, within a statement, rows and values depend on slots and the rounds of recursions alone, and computing them does
   /// nothing else. Functions of users run as often as they are called.
-  private func isPure(_ plan: LogicalPlan, _ expressions: [TypedExpression]) -> Bool {
+  func isPure(_ plan: LogicalPlan, _ expressions: [TypedExpression]) -> Bool {
     guard !StackGuard.isLow else { return false }
     var isPure = !binder.callsVolatileRoutines && plan.isRepeatable && expressions.allSatisfy(self.isPure)
     plan.forEachNode { node in

@@ -138,10 +138,13 @@ extension Planner {
       guard let key = node.keys.first(where: { $0.slot == want.expression.columnSlot }) else { return want }
       return SortKey(key.expression, descending: want.descending, nullsFirst: want.nullsFirst)
     }
-    let child = grouped(
+    var child = grouped(
       telling(node.input, FirstRows(node), filters: below), node.sets.count == 1 ? node.keys.map(\.expression) : [],
       needed: inner.union(slots(below)),
       filters: below, wanted: order, limit: limit, isFiltered: !above.isEmpty)
+    if node.aggregates.allSatisfy(\.call.ignoresRepeats) {
+      child = thinned(child, of: .aggregate(node), computed: below)
+    }
     for index in node.aggregates.indices {
       let arguments = node.aggregates[index].call.arguments
       node.aggregates[index].call.arguments = arguments.map { folded($0, for: child.rows) }
@@ -345,9 +348,10 @@ extension Planner {
     let inputSlots = input.slots
     let (below, above) = split(filters, acrossRows: { reads($0, only: keys, of: inputSlots) })
     let inner = needed.union(slots(keys)).union(slots(above))
-    let child = grouped(
+    var child = grouped(
       telling(input, FirstRows(groups: keys), filters: below), keys, needed: inner, filters: below, wanted: wanted,
       limit: limit, isFiltered: !above.isEmpty)
+    child = thinned(child, of: input, computed: keys + below)
     let isSorted = isGrouped(child.order, keys.map { SortKey($0) })
     let rows = groups(keys, of: child.rows)
     return filtered(
@@ -379,7 +383,8 @@ extension Planner {
           read.contains(slot) || !operation.all || !isMovable || column.hasSubplan
             ? column : .constant(.null, column.type)
         }
-        return (plan(rows, needed: slots(columns).union(slots(pushed)), filters: pushed), columns)
+        let node = plan(rows, needed: slots(columns).union(slots(pushed)), filters: pushed)
+        return (operation.all ? node : thinned(node, of: rows, computed: columns + pushed), columns)
       }
       let rows = planned.reduce(0) { $0 + $1.plan.rows }
       let cost = planned.reduce(0) { $0 + $1.plan.cost } + rows * 0.1

@@ -160,7 +160,11 @@ final class Planner {
     let subqueries = binder.subqueries.enumerated().map { id, subquery -> PlannedSubquery in
       let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
       let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
-      let node = plan(subquery.essence, needed: slots(columns), limit: limit)
+      var node = plan(subquery.essence, needed: slots(columns), limit: limit)
+      switch subquery.kind {
+      case .exists, .quantified: node = thinned(node, of: subquery.essence, computed: columns)
+      case .scalar, .array, .column: break
+      }
       let isJoined = joinedSubqueries.contains(id)
       return PlannedSubquery(
         bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,

@@ -120,6 +120,7 @@ extension PlannedStatement {
     for root in roots {
       root.visit { node in
         if case .memoize = node.kind { return }
+        if case .thinning = node.kind { return }
         hasher.combine(node.kind.inputs.count)
         switch node.kind {
         case .scan(let plan):

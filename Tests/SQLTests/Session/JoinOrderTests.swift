@@ -29,6 +29,15 @@ import Testing
     #expect(text(best.tree).contains("(0 2)"), "\(text(best.tree))")
   }
 
+  /// By rows alone every line has the costly one between the first and those that are cheap.
+  @Test func whatTakesRowsAwayCheaplyComesBeforeWhatIsCostly() throws {
+    var order = JoinOrder()
+    order.relations = [1000, 1e8, 2e8, 3e8].map { .init(rows: $0, cost: $0, total: $0) }
+    order.classes = (1...3).map { .init([.init(0, distinct: 1000), .init($0, distinct: 1e9)]) }
+    order.lookup = { relation, _ in [nil, 1000, 30, 25][relation] }
+    #expect(text(try #require(order.best()).tree) == "(((0 3) 2) 1)")
+  }
+
   /// a = b, b = c and a = c say no more than the first two.
   @Test func conditionsThatFollowCountOnce() {
     var order = JoinOrder()

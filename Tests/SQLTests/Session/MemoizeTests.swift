@@ -48,10 +48,11 @@ import Testing
     #expect(try loops("WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL (\(step))) TABLE r") == 4)
   }
 
-  /// Few values; many that come round only after the first credit is spent; runs, and too many values, for the memory.
+  /// Few values; a run behind many; many that come round only after the first credit is spent; runs, and too many values, for the memory.
   @Test(
     arguments: [
-      ("i % 10", "4MB", 14), ("i % 1000", "4MB", 2000), ("i / 4", "64kB", 7000), ("i % 3000", "64kB", 11_900),
+      ("i % 10", "4MB", 14), ("least(i, 1000)", "4MB", 1002), ("i % 1000", "4MB", 2000), ("i / 4", "64kB", 7000),
+      ("i % 3000", "64kB", 11_900),
     ],
     [false, true])
   func valuesThatRepeatAreComputedLessOften(_ given: (key: String, memory: String, most: Int), isLateral: Bool) throws {
