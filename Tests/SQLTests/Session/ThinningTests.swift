@@ -81,7 +81,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("DISTINCT a.x FROM a JOIN b ON b.x = a.film AND b.id < 50", "Hash Semi Join"),
+    ("DISTINCT a.x FROM a JOIN b ON b.x = a.film % 7 AND b.id < 50", "Hash Semi Join"),
     ("DISTINCT b.id FROM a JOIN b ON b.x = a.x + 1 AND b.id < 50", "Hash Right Semi Join"),
     ("DISTINCT a.film, b.x FROM a JOIN b ON b.x = a.x + 1 AND a.id < 50", "Partial Unique"),
   ])
@@ -90,7 +90,7 @@ import Testing
     #expect(session.lines("EXPLAIN SELECT " + query).joined().contains(word))
   }
 
-  @Test(arguments: ["film = f.id", "film = f.id WHERE f.id < 3", "x < f.x", "x = f.x"])
+  @Test(arguments: ["film = f.id", "film = f.id WHERE f.id < 3", "film = f.id AND a.x < f.x WHERE f.id < 3", "x = f.x"])
   func anOuterJoinThatNobodyReadsIsLeftOut(_ key: String) {
     #expect(!session.lines("EXPLAIN SELECT DISTINCT f.x FROM film f LEFT JOIN a ON a.\(key)").joined().contains("Join"))
   }
