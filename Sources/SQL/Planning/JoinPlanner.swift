@@ -421,7 +421,7 @@ final class JoinPlanner {
     let kept = planner.memoized(
       one, of: cluster.leaves[leaf], by: join.conditions, outer: (asked, a.slots),
       saved: b.slots.intersection(join.needed).sorted(),
-      before: !isOne && (a.leaf == nil || isManyToMany(leaf, a.set)) ? a.node : nil)
+      mayRepeat: !isOne && mayRepeatKeys(a, leaf, join))
     var node = loop(join, a.node, kept?.node ?? one, b.slots)
     node.cost += max(a.node.rows, 1) * (cost(of: one, leaf, from: a.set) - one.cost)
     if !isOne { node.fanOut = fanOut(a, leaf, join) }
@@ -442,6 +442,16 @@ final class JoinPlanner {
   /// Whether a relation and one of `others` refer to the same thing, each with any number of rows.
   private func isManyToMany(_ relation: Int, _ others: RelationSet) -> Bool {
     referring.contains { $0 & bit(relation) != 0 && $0 & others != 0 }
+  }
+
+  private func mayRepeatKeys(_ a: Part, _ relation: Int, _ join: Join) -> Bool {
+    guard a.leaf == nil || isManyToMany(relation, a.set) else { return false }
+    var keys = planner.slots(join.conditions).union(cluster.leaves[relation].reads)
+    for known in cluster.classes {
+      let equal = planner.slots(known.members.map(\.column))
+      if !equal.isDisjoint(with: keys) { keys.formUnion(equal) }
+    }
+    return a.node.mayRepeat(in: keys)
   }
 
   private func fanOut(_ a: Part, _ relation: Int, _ join: Join) -> FanOut {

@@ -19,20 +19,19 @@ extension Planner {
 
   /// The inner side of a join, kept where the rows of the outer one may repeat what it reads of them.
   ///
-  /// - Parameter before: the outer side, where a lookup may find several rows. Its joins may then repeat the key of many rows
-  ///   many times, whatever averages say.
+  /// - Parameter mayRepeat: the joins before it may repeat a key that has many rows, whatever averages say.
   /// - Returns: also how often it is expected to be computed.
   func memoized(
     _ inner: PlanNode, of leaf: JoinLeaf, by conditions: [TypedExpression], outer: (rows: Double, slots: SlotSet),
-    saved: [FrameSlot], before: PlanNode?
+    saved: [FrameSlot], mayRepeat: Bool
   ) -> (node: PlanNode, misses: Double)? {
-    guard mayMemoize, before != nil || outer.rows >= Self.leastRowsMemoized else { return nil }
+    guard mayMemoize, mayRepeat || outer.rows >= Self.leastRowsMemoized else { return nil }
     let tests = conditions + leaf.filters
     let keys = slots(tests).union(leaf.reads).intersection(outer.slots).sorted()
     let distinct = keys.map { distinctValues(.column($0, binder.slotTypes[$0])) }
     // Columns may go together: their combinations are only known to be no fewer than the values of each.
     let areFew = outer.rows >= Self.leastRowsMemoized && distinct.allSatisfy { ($0 ?? 1) <= outer.rows / 2 }
-    guard areFew || before?.mayRepeat(in: SlotSet(keys)) == true, isPure(leaf.plan, tests) else { return nil }
+    guard areFew || mayRepeat, isPure(leaf.plan, tests) else { return nil }
     let plan = MemoizePlan(keys: keys, saved: saved, isFirstEnough: leaf.kind == .semi || leaf.kind == .anti)
     return (
       PlanNode(.memoize(inner, plan), rows: inner.rows, startup: inner.startup, cost: inner.cost),
