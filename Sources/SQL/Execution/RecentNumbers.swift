@@ -18,7 +18,7 @@
   /// - Parameter groupCount: more than the number of any group that has got something.
   func removeAll(groupCount: Int) { unsafe entries[Self.count].owner &+= groupCount }
 
-  /// False: the group has it already.
+  /// False: the group has it already. Else it must go on to `BufferedRows.add`, which counts the groups for `removeAll`.
   @inline(__always)
   func insert(_ number: Int64, into group: Int) -> Bool {
     let entry = unsafe (number, entries[Self.count].owner &+ group)

@@ -5,10 +5,11 @@ internal import Values
 
 extension Planner {
   /// The parts of an index's predicate, over the scan's slots; nil unless every row that satisfies the conditions satisfies
-  /// them.
+  /// them, and for an index that is never read.
   func impliedParts(
     of index: IndexDescriptor?, _ scan: TableScan, _ conditions: [TypedExpression]
   ) -> [TypedExpression]? {
+    guard index?.hasOpaqueKeys != true else { return nil }
     guard let predicate = index?.predicate else { return [] }
     guard let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) else { return nil }
     let parts = parts(of: bound.shifted(by: scan.base))

@@ -114,7 +114,7 @@ extension PlanNode {
 }
 
 extension AggregateCall {
-  /// Whether its value stays the same when a row comes again.
+  /// Whether its value stays the same when a row comes again. `bool_and` is a minimum, `bool_or` a maximum.
   var ignoresRepeats: Bool {
     isDistinct || function.kind == .minimum || function.kind == .maximum
   }

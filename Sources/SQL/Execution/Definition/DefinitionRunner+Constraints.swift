@@ -116,6 +116,7 @@ extension DefinitionRunner {
           position: place(name.position))
       }
       try checkOrderable(column.type, at: name.position)
+      try column.type.checkUniqueKey()
       keys.append(IndexKey(column: column.number, type: column.type))
     }
     return keys

@@ -15,6 +15,7 @@ extension DefinitionRunner {
     var labels: [String] = []
     for element in create.elements {
       let key = try self.key(element, table, binder, method)
+      if create.unique { try key.type.checkUniqueKey() }
       keys.append(key)
       labels.append(key.column.map { table.column($0).name } ?? expressionLabel(key))
     }
