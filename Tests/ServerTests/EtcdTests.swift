@@ -56,7 +56,10 @@ import Testing
     /// Waits for what another thread does; false if that takes for ever.
     func until(_ isSo: () async throws -> Bool) async throws -> Bool {
       let end = Date().addingTimeInterval(600)
-      while Date() < end {
+      // One try may wait for a thread until all other suites have run.
+      var tries = 0
+      while Date() < end || tries < 10 {
+        tries += 1
         if try await isSo() { return true }
         try await Task.sleep(for: .milliseconds(20))
       }
