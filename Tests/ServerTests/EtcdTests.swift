@@ -6,7 +6,7 @@ import Synod
 import Testing
 
 /// etcd's API, asked as its clients do.
-@Suite struct EtcdTests {
+@Suite(OwnThreads.shared) struct EtcdTests {
   /// A gateway over a server, asked without a socket of its own.
   private final class Gateway: Sendable {
     let running: RunningServer
@@ -58,7 +58,7 @@ import Testing
       let end = Date().addingTimeInterval(600)
       // One try may wait for a thread until all other suites have run.
       var tries = 0
-      while Date() < end || tries < 10 {
+      while Date() < end || tries < 500 {
         tries += 1
         if try await isSo() { return true }
         try await Task.sleep(for: .milliseconds(20))
@@ -213,7 +213,9 @@ import Testing
       return try Heard(try await etcd.answer("/v3/watch", ["create_request": body]))
     }
     // From a revision on, while others write; and from now on.
-    let writer = Task { for number in 6...40 { _ = try await etcd.put("w/\(number)", "x") } }
+    let writer = Task(executorPreference: OwnThreads.shared) {
+      for number in 6...40 { _ = try await etcd.put("w/\(number)", "x") }
+    }
     let all = try await watch(["start_revision": "\(start)"])
     let half = try await watch(["start_revision": "\(start + 1)", "filters": ["NOPUT"]])
     try await writer.value
