@@ -92,7 +92,8 @@ import Testing
 
   @Test(arguments: ["film = f.id", "film = f.id WHERE f.id < 3", "film = f.id AND a.x < f.x WHERE f.id < 3", "x = f.x"])
   func anOuterJoinThatNobodyReadsIsLeftOut(_ key: String) {
-    #expect(!session.lines("EXPLAIN SELECT DISTINCT f.x FROM film f LEFT JOIN a ON a.\(key)").joined().contains("Join"))
+    let plan = session.lines("EXPLAIN SELECT DISTINCT f.x FROM film f LEFT JOIN a ON a.\(key)").joined()
+    #expect(plan.contains("on film f") && !plan.contains("Join"), "\(plan)")
   }
 
   /// Groups in turn, all at once, on disk and in sets; an expression does without what is remembered of a column.
