@@ -215,7 +215,7 @@ struct CatalogReader {
 
 extension CatalogRecord {
   /// The newest.
-  package static let formatVersion: UInt8 = 6
+  package static let formatVersion: UInt8 = 7
 
   /// The record's bytes.
   package func encoded() -> [UInt8] {
@@ -226,7 +226,8 @@ extension CatalogRecord {
 
   func write(to w: inout CatalogWriter) {
     let version: UInt8 =
-      isBarrier ? 6 : hasCollations ? 5 : hasDeclarations ? 4 : hasParents ? 3 : hasLaterFields ? 2 : 1
+      hasLaterKeys
+      ? 7 : isBarrier ? 6 : hasCollations ? 5 : hasDeclarations ? 4 : hasParents ? 3 : hasLaterFields ? 2 : 1
     w.writer.append(version)
     switch self {
     case .schema(let schema): schema.write(&w)
@@ -281,6 +282,7 @@ extension CatalogRecord {
     if version > 3 { try readDeclarations(&r) }
     if version > 4 { try readCollations(&r) }
     if version > 5 { try readBarrier(&r) }
+    if version < 7 { markOutdatedKeys() }
     guard r.offset == bytes.count else { throw CatalogReader.damaged("\(bytes.count - r.offset) bytes too many") }
   }
 }

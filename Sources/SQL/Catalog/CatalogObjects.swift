@@ -125,6 +125,8 @@ package struct IndexKey: Hashable, Sendable {
   package var items: ItemClass?
   /// How a B-tree was declared to order the column, where that is not its type's usual way.
   package var order: OrderClass?
+  /// See OutdatedKeys.swift.
+  package var isOutdated = false
 }
 
 /// How an index was asked for: PostgreSQL's access methods. But for those with `hasItems` all are made alike: which index is

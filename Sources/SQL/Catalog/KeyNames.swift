@@ -147,7 +147,7 @@ package struct KeyNames: Sendable {
       func add(_ keys: [IndexKey], _ names: inout [String], _ types: inout [KeyColumn]) {
         for (position, key) in keys.enumerated() {
           names.append(key.column.map { table.column($0).name } ?? "expr\(position == 0 ? "" : "\(position)")")
-          types.append(KeyColumn(key.type, descending: key.descending, nullsFirst: key.nullsFirst))
+          types.append(key.keyColumn)
         }
       }
       var names: [String] = []

@@ -14,7 +14,7 @@ struct EntryDecoder {
     var taken: Set<Int> = []
     func columns(_ keys: [IndexKey]) -> [(column: KeyColumn, slot: FrameSlot?)] {
       var columns = keys.map { key -> (column: KeyColumn, slot: FrameSlot?) in
-        let column = KeyColumn(key.type, descending: key.descending, nullsFirst: key.nullsFirst)
+        let column = key.keyColumn
         guard let number = key.column, wanted.contains(number - 1), column.isComparable,
           taken.insert(number - 1).inserted
         else { return (column, nil) }

@@ -25,7 +25,7 @@ final class IndexWriter {
     lineage = binder.catalog.lineage(of: descriptor)
     prefix = KeySpace.prefix(descriptor.storage)
     hasItems = descriptor.hasItems
-    columns = descriptor.keys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    columns = descriptor.keys.map(\.keyColumn)
     var places: [Int] = []
     var sources = Set(descriptor.keys.compactMap(\.column).map { $0 - 1 })
     var expressions: [CompiledExpression?] = []

@@ -9,7 +9,7 @@ extension Planner {
   func impliedParts(
     of index: IndexDescriptor?, _ scan: TableScan, _ conditions: [TypedExpression]
   ) -> [TypedExpression]? {
-    guard index?.hasOpaqueKeys != true else { return nil }
+    guard index?.isSearchable != false else { return nil }
     guard let predicate = index?.predicate else { return [] }
     guard let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) else { return nil }
     let parts = parts(of: bound.shifted(by: scan.base))

@@ -119,6 +119,7 @@ extension Planner {
   ) -> PartitionPruning? {
     var parts: [IndexKey] = []
     for part in table.partitionKey?.parts ?? [] {
+      guard part.isSearchable else { return nil }
       var own = part
       if let number = part.column {
         guard let column = scan.table.column(number, of: table) else { return nil }
@@ -155,7 +156,9 @@ extension Planner {
   private func denials(
     _ conditions: [TypedExpression], _ scan: TableScan, _ table: TableDescriptor
   ) -> (slot: FrameSlot, tests: [TypedExpression])? {
-    guard let number = table.partitionKey?.parts.first?.column, let column = scan.table.column(number, of: table) else {
+    guard let key = table.partitionKey, key.isSearchable, let number = key.parts.first?.column,
+      let column = scan.table.column(number, of: table)
+    else {
       return nil
     }
     let slot = scan.base + column - 1
@@ -230,7 +233,7 @@ extension Planner {
 
   /// Whether rows in the order `wanted` come partition by partition: nil if not; true if the last partition is the first.
   private func followsBounds(_ wanted: [SortKey], _ scan: TableScan, _ leaves: [TableDescriptor]) -> Bool? {
-    guard let key = scan.table.partitionKey, key.strategy == .range,
+    guard let key = scan.table.partitionKey, key.strategy == .range, key.isSearchable,
       leaves.allSatisfy({ $0.parents == [scan.table.id] && $0.bound != .fallback })
     else { return nil }
     let isReverse = wanted[0].descending

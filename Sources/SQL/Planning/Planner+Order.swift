@@ -10,7 +10,7 @@ internal import Values
 extension Planner {
   /// The keys of an index (nil: of the table itself), and behind them those of the primary key that conditions can bound.
   func boundedKeys(_ table: TableDescriptor, _ index: IndexDescriptor?) -> [IndexKey] {
-    let primary = table.primaryIndex?.keys ?? []
+    let primary = table.searchablePrimary?.keys ?? []
     guard let index else { return primary }
     guard !index.refusesDuplicates, index.exclusion.isEmpty else { return index.keys }
     return index.keys + primary.prefix { !index.has($0) }
@@ -80,7 +80,7 @@ private struct OrderedKeys {
   var decisive = Int.max
 
   init(_ planner: Planner, _ scan: TableScan, _ path: AccessPath) {
-    let primary = scan.table.primaryIndex
+    let primary = scan.table.searchablePrimary
     guard let index = path.index ?? primary else { return }
     let keys = index.keys + (primary?.keys ?? []).filter { !index.has($0) }
     var isUnique = index.refusesDuplicates

@@ -143,12 +143,14 @@ extension Planner {
     guard let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index)
     let indexKeys = boundedKeys(table, index)
-    path.keyColumns = indexKeys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    path.keyColumns = indexKeys.map(\.keyColumn)
     let (used, combinations) = addBounds(indexKeys, scan, conditions, keys, to: &path)
     if let index, !path.hasBounds, let condition = rareValues(of: index, scan, conditions) {
       (path.skipsNulls, path.conditions) = (true, [condition])
     }
-    if path.equal.count == indexKeys.count, index?.refusesDuplicates ?? table.primaryIndex?.refusesDuplicates ?? false {
+    if path.equal.count == indexKeys.count, !indexKeys.isEmpty,
+      index?.refusesDuplicates ?? table.primaryIndex?.refusesDuplicates ?? false
+    {
       path.isPoint = path.equal.allSatisfy(\.isSingle)
       path.isKeyList = index == nil && !path.isPoint
     }
@@ -310,7 +312,7 @@ extension Planner {
     let read = needed.union(condition.map { slots($0) } ?? []).intersection(SlotSet(scan.columnSlots))
     for slot in read {
       func holds(_ key: IndexKey) -> Bool { key.column == slot - scan.base + 1 }
-      guard let key = index.keys.first(where: holds) ?? scan.table.primaryIndex?.keys.first(where: holds) else {
+      guard let key = index.keys.first(where: holds) ?? scan.table.searchablePrimary?.keys.first(where: holds) else {
         return false
       }
       let column = KeyColumn(key.type)

@@ -70,7 +70,7 @@ extension Planner {
     else { return [] }
     let keys = boundedKeys(request.scan.table, index)
     var plain = SkipPath(keys: keys, path: AccessPath(index: index))
-    plain.path.keyColumns = keys.map { KeyColumn($0.type, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    plain.path.keyColumns = keys.map(\.keyColumn)
     let (used, combinations) = addBounds(keys, request.scan, request.conditions, request.keys, to: &plain.path)
     (plain.used, plain.seeks) = (used, Double(combinations))
     var found = withLaterBounds(plain, request).flatMap { $0.seeks < mostSeeks ? $0 : nil } ?? plain

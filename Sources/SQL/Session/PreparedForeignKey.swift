@@ -16,7 +16,7 @@ final class PreparedForeignKey {
       (storage, isPrimary, prefix) = (table.storage, index.isPrimary, KeySpace.prefix(index.storage))
       columns = index.keys.compactMap { part in
         guard let column = part.column, let place = names.firstIndex(of: table.column(column).name) else { return nil }
-        return (KeyColumn(part.type, descending: part.descending, nullsFirst: part.nullsFirst), place)
+        return (part.keyColumn, place)
       }
     }
   }

@@ -19,9 +19,7 @@ extension SQLSession {
     var key = ByteBuffer(capacity: 64)
     key.append(KeySpace.prefix(index.storage))
     for (part, value) in zip(index.keys, values) {
-      KeyCodec.append(
-        value.value(in: arena), KeyColumn(part.type, descending: part.descending, nullsFirst: part.nullsFirst), to: &key
-      )
+      KeyCodec.append(value.value(in: arena), part.keyColumn, to: &key)
     }
     _ = try sqlErrors { () throws(TransactionError) in unsafe try transaction.lock(key.bytes.buffer, .update, .wait) }
     let found = try presentEntries(key.array, transaction)

@@ -160,7 +160,7 @@ extension SearchQuery {
     } catch { return a.compare(b) }
   }
 
-  private var textLength: Int { nodes.reduce(0) { $0 + $1.text.count } }
+  var textLength: Int { nodes.reduce(0) { $0 + $1.text.count } }
 
   /// Equal queries have the same.
   static func hash(_ bytes: Bytes) -> UInt64 {

@@ -38,7 +38,7 @@ struct SearchTree {
   }
 
   /// PostgreSQL's old checksum, which mixes the two directions of CRC-32.
-  private static func checksum(_ text: Bytes) -> Int32 {
+  static func checksum(_ text: Bytes) -> Int32 {
     var value = UInt32.max
     for byte in text { value = table[Int(UInt8(truncatingIfNeeded: value >> 24) ^ byte)] ^ value << 8 }
     return Int32(bitPattern: ~value)

@@ -128,7 +128,7 @@ struct SearchPlaces: RandomAccessCollection {
 
 extension SearchVector {
   /// The bytes that PostgreSQL needs for the texts and places, by which it bounds a vector.
-  private static func storedBytes(_ lexemes: [SearchLexeme]) -> Int {
+  static func storedBytes(_ lexemes: [SearchLexeme]) -> Int {
     lexemes.reduce(0) { size, lexeme in
       let end = size + lexeme.text.count
       return lexeme.places.isEmpty ? end : (end + 1) & ~1 + 2 + 2 * lexeme.places.count

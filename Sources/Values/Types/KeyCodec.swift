@@ -16,7 +16,7 @@ package import Syntax
 //   enums                       the bytes of the label's rank (never 0x00), then 0x00
 //   char(n)                     the bytes without trailing blanks, then 0x00
 //   citext                      the bytes in lower case, then 0x00
-//   bytea                       the bytes, 0x00 as 0x00 0xff; then 0x00 0x01
+//   bytea, tid, hstore          the bytes, 0x00 as 0x00 0xff; then 0x00 0x01
 //   bit, bit varying            the bits as bytea, then how many of the last byte count
 //   uuid, timetz                16 bytes
 //   money                       8 bytes, as bigint
@@ -24,6 +24,8 @@ package import Syntax
 //   inet, cidr                  10 or 34 bytes, as the first says (NetworkAddress.swift)
 //   interval                    16 bytes: its length in microseconds (months of 30 days), big-endian, sign bit inverted
 //   numeric, jsonb              see `NumericKey` and `JSONKey`
+//   tsvector, tsquery           see SearchKeys.swift
+//   int2vector, oidvector       the number of elements (4 bytes), then as arrays
 //   arrays                      for each element 0x01 and its bytes, or 0x02 for null; then 0x00, the number of dimensions
 //                               and for each its length and lower bound (4 bytes each, sign bit inverted)
 //   composite types             for each field 0x01, its type's oid (4 bytes) and its bytes, or 0x02 for null; then 0x00
@@ -33,16 +35,21 @@ package import Syntax
 // A descending column has the bits of its value bytes (not of the marker) inverted.
 //
 // Decoding gives back the value where the key holds all of it: every type above except numeric without a scale (its
-// display scale is not in the key: 1.0 and 1.00 are one key), floating point (-0), interval, jsonb and arrays.
+// display scale is not in the key: 1.0 and 1.00 are one key), floating point (-0), interval, jsonb, tsquery and arrays.
+//
+// A column that `isOutdated` has tid, hstore, tsvector, tsquery and the vectors as if they were arrays, also within other values.
+// That keeps no order, and but for vectors does not tell them apart. It is written, so that its rows are found, and not decoded.
 
 /// One column of a key.
 package struct KeyColumn: Sendable, Hashable {
   package let type: SQLType
   package let descending: Bool
   package let nullsFirst: Bool
+  package let isOutdated: Bool
 
   /// - Parameter nullsFirst: PostgreSQL's default is last for ascending, first for descending.
-  package init(_ type: SQLType, descending: Bool = false, nullsFirst: Bool? = nil) {
+  package init(_ type: SQLType, descending: Bool = false, nullsFirst: Bool? = nil, isOutdated: Bool = false) {
+    self.isOutdated = isOutdated
     self.type = type
     self.descending = descending
     self.nullsFirst = nullsFirst ?? descending
@@ -50,8 +57,7 @@ package struct KeyColumn: Sendable, Hashable {
 
   /// Whether values of the type can be keys at all.
   package var isOrderable: Bool {
-    ValueOrder(type.id) != nil && ![.record, .tsvector, .tsquery, .hstore].contains(type.id)
-      && areFieldsOrderable
+    ValueOrder(type.id) != nil && type.id != .record && areFieldsOrderable
   }
 
   private var areFieldsOrderable: Bool {
@@ -67,7 +73,7 @@ package struct KeyColumn: Sendable, Hashable {
     case .fixed16: return type.id == .uuid || type.id == .timetz
     case .variable:
       return !type.isArray && type.id != .jsonb && !type.id.isComposite && type.id != .citext
-        && type.id.info.category != .range
+        && type.id.info.category != .range && type.id != .tsquery
         && (type.id != .bpchar || type.characterLimit != nil)
     default: return true
     }
@@ -76,6 +82,16 @@ package struct KeyColumn: Sendable, Hashable {
   /// Whether what it restores at least compares as the value does: all but the sign of a zero, or zeros at the end.
   package var isComparable: Bool {
     type.storage == .float32 || type.storage == .float64 || type.storage == .numeric || isDecodable
+  }
+}
+
+extension TypeID {
+  /// Whether its own bytes are others in a column that `isOutdated`.
+  package var hasOutdatedKeys: Bool {
+    switch self {
+    case .tid, .hstore, .tsvector, .tsquery, .int2vector, .oidvector: true
+    default: false
+    }
   }
 }
 
@@ -94,11 +110,13 @@ package enum KeyCodec {
     }
     buffer.append(present)
     let start = buffer.count
-    appendValue(value, column.type.id, &buffer)
+    appendValue(value, column.type.id, &buffer, isOutdated: column.isOutdated)
     if column.descending { buffer.complement(from: start) }
   }
 
-  @usableFromInline static func appendValue(_ value: Value, _ type: TypeID, _ buffer: inout ByteBuffer) {
+  @usableFromInline static func appendValue(
+    _ value: Value, _ type: TypeID, _ buffer: inout ByteBuffer, isOutdated: Bool = false
+  ) {
     switch type {
     case .int4, .date: buffer.append(big: UInt32(bitPattern: Int32(truncatingIfNeeded: value.int)) ^ (1 << 31))
     case .int8, .timestamp, .timestamptz, .time, .money: buffer.append(big: UInt64(bitPattern: value.int) ^ (1 << 63))
@@ -135,12 +153,19 @@ package enum KeyCodec {
     case _ where type.isEnumeration:
       buffer.append(value.bytes)
       buffer.append(0 as UInt8)
-    case _ where type.isRecord: appendRecord(value, &buffer)
+    case _ where type.isRecord: appendRecord(value, &buffer, isOutdated)
+    case _ where isOutdated && type.hasOutdatedKeys: appendArray(value, &buffer, isOutdated)
+    case .tid, .hstore: appendEscaped(value.bytes, &buffer)
+    case .tsvector: SearchVector.appendKey(value, &buffer)
+    case .tsquery: SearchQuery.appendKey(value, &buffer)
+    case .int2vector, .oidvector:
+      buffer.append(big: UInt32(clamping: (try? ArrayView(value.bytes))?.count ?? 0))
+      appendArray(value, &buffer, isOutdated)
     default:
       switch TypeTable.storage(of: type) {
       case .oid: buffer.append(big: UInt32(truncatingIfNeeded: value.int))
       case _ where RangeType.of(type)?.id == type: RangeSet.appendKey(value, &buffer)
-      default: appendArray(value, &buffer)
+      default: appendArray(value, &buffer, isOutdated)
       }
     }
   }
@@ -154,7 +179,7 @@ package enum KeyCodec {
     buffer.append(1 as UInt8)
   }
 
-  private static func appendArray(_ value: Value, _ buffer: inout ByteBuffer) {
+  private static func appendArray(_ value: Value, _ buffer: inout ByteBuffer, _ isOutdated: Bool) {
     guard let view = try? ArrayView(value.bytes) else {
       buffer.append(0 as UInt8)
       return
@@ -165,7 +190,7 @@ package enum KeyCodec {
         buffer.append(2 as UInt8)
       } else {
         buffer.append(1 as UInt8)
-        appendValue(item, view.element, &buffer)
+        appendValue(item, view.element, &buffer, isOutdated: isOutdated)
       }
     }
     buffer.append(0 as UInt8)
@@ -176,14 +201,14 @@ package enum KeyCodec {
     }
   }
 
-  private static func appendRecord(_ value: Value, _ buffer: inout ByteBuffer) {
+  private static func appendRecord(_ value: Value, _ buffer: inout ByteBuffer, _ isOutdated: Bool) {
     if let view = try? RecordView(value.bytes) {
       for index in 0..<view.count {
         let field = (try? view.value(index)) ?? .null
         buffer.append(field.isNull ? 2 as UInt8 : 1)
         if field.isNull { continue }
         buffer.append(big: view.type(index).rawValue)
-        appendValue(field, view.type(index), &buffer)
+        appendValue(field, view.type(index), &buffer, isOutdated: isOutdated)
       }
     }
     buffer.append(0 as UInt8)
@@ -264,7 +289,7 @@ package enum KeyCodec {
     case .float4:
       let bits = try integer(key, &offset, UInt32.self)
       return Value(Double(Float(bitPattern: bits >> 31 == 1 ? bits & ~(1 << 31) : ~bits)))
-    case .bytea: return Value(try escaped(key, &offset, arena))
+    case .bytea, .tid, .hstore: return Value(try escaped(key, &offset, arena))
     case .bit, .varbit:
       let bits = try escaped(key, &offset, arena)
       let used = try integer(key, &offset, UInt8.self)
@@ -293,6 +318,11 @@ package enum KeyCodec {
       ).value(arena)
     case .numeric: return try NumericKey.decode(key, &offset, scale: type.numericPrecisionAndScale?.scale, arena)
     case .jsonb: return try JSONKey.decode(key, &offset, arena)
+    case .tsvector: return try SearchVector.decodeKey(key, &offset, arena)
+    case .tsquery: return try SearchQuery.decodeKey(key, &offset, arena)
+    case .int2vector, .oidvector:
+      _ = try integer(key, &offset, UInt32.self)
+      return try decodeArray(key, &offset, type.id == .oidvector ? .oid : .int2, arena)
     case _ where type.id.isEnumeration:
       guard let end = key.firstIndex(of: 0 as UInt8, from: offset) else { throw damaged() }
       defer { offset = end + 1 }

@@ -116,7 +116,6 @@ extension DefinitionRunner {
           position: place(name.position))
       }
       try checkOrderable(column.type, at: name.position)
-      try column.type.checkUniqueKey()
       keys.append(IndexKey(column: column.number, type: column.type))
     }
     return keys
@@ -124,7 +123,7 @@ extension DefinitionRunner {
 
   func checkOrderable(_ type: SQLType, at position: Int, _ method: IndexMethod = .btree) throws(SQLError) {
     // B-trees alone have an order of these, and hashes of them.
-    let isOfTrees = type.id == .jsonb || type.isArray
+    let isOfTrees = [.jsonb, .tsvector, .tsquery, .hstore].contains(type.id) || type.isArray
     guard KeyColumn(type).isOrderable, !isOfTrees || ![.gist, .spgist, .brin].contains(method) else {
       throw SQLError(
         .undefinedObject,

@@ -15,7 +15,6 @@ extension DefinitionRunner {
     var labels: [String] = []
     for element in create.elements {
       let key = try self.key(element, table, binder, method)
-      if create.unique { try key.type.checkUniqueKey() }
       keys.append(key)
       labels.append(key.column.map { table.column($0).name } ?? expressionLabel(key))
     }
@@ -134,10 +133,10 @@ extension DefinitionRunner {
           position: place(element.position))
       }
       try checkCollation(element.collation, of: bound.type)
+      if !method.takes(bound.type.id) { try checkOrderable(bound.type, at: element.position, method) }
       if let slot = bound.columnSlot {
         return IndexKey(column: slot + 1, type: bound.type, descending: descending, nullsFirst: nullsFirst)
       }
-      if !method.takes(bound.type.id) { try checkOrderable(bound.type, at: element.position, method) }
       return IndexKey(
         expression: binder.stored(expression), type: bound.type, descending: descending, nullsFirst: nullsFirst)
     }
@@ -184,9 +183,15 @@ extension DefinitionRunner {
       indexes = catalog.indexes.filter { $0.schema == schema.id }
     case .database, .system: indexes = catalog.indexes
     }
+    // A primary key's entries are the rows.
+    for primary in indexes where primary.isPrimary && !primary.isSearchable {
+      let table = try self.table(primary.table)
+      try rewrite(table, into: table.record, primary: nil)
+      indexes.removeAll { $0.table == table.id }
+    }
     indexes.removeAll(where: \.isPrimary)
     let renewed = try indexes.map { (index) throws(SQLError) in
-      var fresh = index
+      var fresh = try retyped(index, for: try self.table(index.table)).withTodaysKeys
       fresh.storage = try newID()
       for (place, key) in fresh.keys.enumerated() where key.items == .scalars {
         fresh.keys[place].items = ItemClass.whole(key.type)
@@ -222,11 +227,11 @@ extension DefinitionRunner {
     var record = changed
     record.storage = try newID()
     session.noteRewriting(table, into: record.storage)
-    var newPrimary = primary ?? table.primaryIndex
+    var newPrimary = (primary ?? table.primaryIndex)?.withTodaysKeys
     newPrimary?.storage = record.storage
     var secondary: [IndexDescriptor] = []
     for index in table.secondaryIndexes {
-      var fresh = index
+      var fresh = index.withTodaysKeys
       fresh.storage = try newID()
       secondary.append(fresh)
     }

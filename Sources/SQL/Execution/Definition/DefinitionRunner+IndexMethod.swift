@@ -6,7 +6,7 @@ extension IndexMethod {
   func takes(_ type: TypeID) -> Bool {
     switch self {
     case .gin: true
-    case .gist: [.point, .box, .circle, .polygon, .tsvector, .hstore].contains(type)
+    case .gist: [.point, .box, .circle, .polygon, .tsvector, .tsquery, .hstore].contains(type)
     case .spgist: [.point, .box, .polygon].contains(type)
     case .brin: type == .box
     case .btree, .hash, .bloom: false

@@ -490,7 +490,7 @@ extension TableDescriptor {
 extension IndexDescriptor {
   /// The index with the columns as they are numbered in `table`.
   fileprivate func adapted(to table: TableDescriptor, from other: TableDescriptor) -> IndexDescriptor {
-    var copy = self
+    var copy = withTodaysKeys
     for place in keys.indices { copy.keys[place].column = keys[place].column.flatMap { table.column($0, of: other) } }
     copy.included = included.compactMap { table.column($0, of: other) }
     return copy
@@ -498,7 +498,8 @@ extension IndexDescriptor {
 
   /// Whether the index of a partition does what `index`, given in the partition's columns, asks for.
   func stands(for index: IndexDescriptor) -> Bool {
-    method == index.method && isUnique == index.isUnique && isPrimary == index.isPrimary && keys == index.keys
+    method == index.method && isUnique == index.isUnique && isPrimary == index.isPrimary
+      && withTodaysKeys.keys == index.withTodaysKeys.keys
       && predicate == index.predicate && included == index.included && deferrable == index.deferrable
       && nullsNotDistinct == index.nullsNotDistinct && (index.constraint == nil || constraint != nil)
   }

@@ -106,37 +106,30 @@ extension DefinitionRunner {
 
   private func write(_ changes: [Retyping], _ table: TableDescriptor) throws(SQLError) {
     guard !changes.isEmpty else { return }
+    var record = table.record
+    for change in changes {
+      record.columns[change.column.place].type = change.type
+      record.columns[change.column.place].defaultValue = change.defaultValue
+    }
+    let shape = TableDescriptor(record, indexes: [])
+    let indexes = try table.indexes.map { (index) throws(SQLError) in try retyped(index, for: shape) }
+    for change in changes { try checkForeignKeys(table, change.column, change.type) }
     // What is computed of a column may go by its type.
     let staysInPlace =
       changes.allSatisfy(\.isWidening)
       && (changes.allSatisfy { $0.type.id == $0.column.type.id } || !computes(table))
-    var record = table.record
-    for change in changes {
-      let place = change.column.place
-      record.columns[place].type = change.type
-      record.columns[place].defaultValue = change.defaultValue
-      if !staysInPlace { record.columns[place].missing = .null }
-      try checkOrderableKeys(table, change.column, change.type)
-      try checkForeignKeys(table, change.column, change.type)
-    }
-    func retyped(_ index: IndexDescriptor) -> IndexDescriptor {
-      var copy = index
-      for position in copy.keys.indices {
-        guard let change = changes.first(where: { $0.column.number == copy.keys[position].column }) else { continue }
-        copy.keys[position].type = change.type
-        copy.keys[position].items = copy.keys[position].items?.kept(for: change.type, copy.method)
+      && zip(indexes.flatMap(\.keys), table.indexes.flatMap(\.keys)).allSatisfy {
+        $0.type.id == $1.type.id || $0.type.widens($1.type)
       }
-      return copy
-    }
     if staysInPlace {
       try lockForChange(table)
-      let records = [CatalogRecord.table(record)] + table.indexes.map { .index(retyped($0)) }
+      let records = [CatalogRecord.table(record)] + indexes.map { .index($0) }
       return try apply { changes in for record in records { changes.put(record) } }
     }
-    let primary: IndexDescriptor?? = table.primaryIndex.map { .some(retyped($0)) }
+    for change in changes { record.columns[change.column.place].missing = .null }
     // The rows as they are stored, with the indexes as they will be.
-    let source = TableDescriptor(table.record, indexes: table.indexes.map(retyped))
-    try rewrite(source, into: record, primary: primary) { (old, new, context) throws(SQLError) in
+    let source = TableDescriptor(table.record, indexes: indexes)
+    try rewrite(source, into: record, primary: nil) { (old, new, context) throws(SQLError) in
       for change in changes { new[change.column.place] = try change.value.value(old.frame, &context) }
     }
     try validateKeys(over: Set(changes.map(\.column.number)), of: table.id)
@@ -197,18 +190,24 @@ extension DefinitionRunner {
     return changes ? try StoredExpression(text: "(\(stored.text))::\(column.type.description)") : stored
   }
 
-  private func checkOrderableKeys(
-    _ table: TableDescriptor, _ column: ColumnDescriptor, _ type: SQLType
-  ) throws(SQLError) {
-    for index in table.indexes {
-      for key in index.keys where key.column == column.number {
-        if key.items == nil || key.items == .spans {
-          try checkOrderable(type, at: 0)
-        } else if key.items?.kept(for: type, index.method) == nil {
-          _ = try usualItems(for: type, index.method)
-        }
+  /// The index with the types that its columns and expressions have in `table`.
+  func retyped(_ index: IndexDescriptor, for table: TableDescriptor) throws(SQLError) -> IndexDescriptor {
+    let binder = try session.makeBinder()
+    var copy = index
+    for (place, key) in index.keys.enumerated() {
+      let bound = try key.expression.map { (stored) throws(SQLError) in
+        try binder.rowValue(stored.tree, table, .indexExpression)
+      }
+      guard let type = bound?.type ?? key.column.map({ table.column($0).type }), type != key.type else { continue }
+      copy.keys[place].type = type
+      copy.keys[place].items = key.items?.kept(for: type, index.method)
+      if key.items == nil || key.items == .spans {
+        try checkOrderable(type, at: 0)
+      } else if copy.keys[place].items == nil {
+        copy.keys[place].items = try usualItems(for: type, index.method)
       }
     }
+    return copy
   }
 }
 
