@@ -27,6 +27,8 @@ package struct SQLParser {
   var depth = 0
   var height = 0
   private var meter = StopMeter()
+  /// False where it cannot throw: whoever takes its trees looks for what ends the statement.
+  var canStop = true
   /// The highest parameter of the statement.
   var parameterCount = 0
   /// `SELECT … INTO`, found where it is allowed: at the top of a statement.
@@ -345,7 +347,7 @@ package struct SQLParser {
   /// Counts steps of work (invariant 5).
   @inline(__always)
   mutating func spend(_ steps: Int) throws(SyntaxError) {
-    if meter.isRaised(after: steps) { throw .error(.interruption(StopSignal.current)) }
+    if meter.isRaised(after: steps), canStop { throw .error(.interruption(StopSignal.current)) }
   }
 
   /// The tree grows by one level above what was parsed at this level.

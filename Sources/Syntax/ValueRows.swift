@@ -206,6 +206,7 @@ extension SQLParser {
 
   /// The row of plain constants here as trees; passes over the comma behind it.
   package mutating func takeConstantRow() -> [Syntax.Expression] {
+    canStop = false
     do throws(SyntaxError) {
       let row = try parseExpressionList()
       _ = take(.comma)

@@ -18,6 +18,19 @@ import Testing
     }
   }
 
+  /// Most rows of a long VALUES are parsed when they are asked for, by code that cannot throw.
+  @Test func rowsOfConstantsAreReadWhileTheStatementIsCancelled() throws {
+    let parsed = try SQLParser.parseStatement(
+      "VALUES " + Array(repeating: "(1, 'a')", count: 5000).joined(separator: ","))
+    guard case .query(let query)? = parsed?.statement, case .values(let rows) = query.body else {
+      Issue.record("no VALUES")
+      return
+    }
+    let signal = StopSignal()
+    signal.raise(1)
+    #expect(signal.attended { rows.count { $0.count == 2 } } == 5000)
+  }
+
   @Test func everyScriptSurvivesTheWayToTextAndBack() {
     #expect(SyntaxScript.accepted.count > 350)
     for text in SyntaxScript.accepted { expectRoundTrip(text) }
