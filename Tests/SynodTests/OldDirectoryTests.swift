@@ -123,6 +123,52 @@ import Testing
     try database.close()
   }
 
+  /// Catalog records up to version 6, made by `Data/catalog-6.sql`: keys in which all values of `tid` look alike.
+  @Test func outdatedKeysKeepTheirRowsUntilTheyAreBuiltAgain() async throws {
+    let directory = try await unpack("catalog-6.tgz")
+    let questions = [
+      "SELECT i FROM t WHERE place = '(0,7)'", "SELECT i FROM t WHERE words = '{7}'",
+      "SELECT i FROM t WHERE spot = ROW(1, '(0,7)')::spot", "SELECT i FROM t WHERE pair = '(7,x)'::pair",
+      "SELECT note FROM keyed WHERE n = 1 AND place = '(0,9)'", "SELECT place FROM keyed WHERE note = 'c'",
+      "SELECT v FROM vectors ORDER BY v", "SELECT place FROM parted WHERE place > '(0,1)'",
+    ]
+    let expected = "i\n7\ni\n7\ni\n7\ni\n7\nnote\nplace\n(0,2)\nv\n2\n1 2\nplace\n(0,2)\n"
+    var database = try Database.open(at: directory.path)
+    func areIndexed() throws -> [Bool] {
+      try questions.prefix(4).map { try answers(database, ["EXPLAIN " + $0]).contains("Index") }
+    }
+    func reopen(after script: String) throws {
+      _ = try answers(database, [script])
+      try database.close()
+      database = try Database.open(at: directory.path)
+      #expect(try answers(database, questions) == expected)
+      #expect(throws: DatabaseError.self) { try database.execute("INSERT INTO keyed VALUES (1, '(0,1)')") }
+      #expect(throws: DatabaseError.self) { try database.execute("INSERT INTO vectors VALUES ('2')") }
+      try database.execute("INSERT INTO child VALUES (1, '(0,1)')")
+    }
+    // Records that are written again stay outdated.
+    try reopen(
+      after: "UPDATE keyed SET note = 'c' WHERE n = 2; ALTER INDEX t_place RENAME TO at; ALTER TABLE parted ADD b int")
+    #expect(try areIndexed() == [false, false, false, true])
+    try reopen(after: "REINDEX SCHEMA public")
+    #expect(try areIndexed() == [true, true, true, true])
+    try database.execute("INSERT INTO keyed VALUES (1, '(0,5)')")
+    try database.execute("INSERT INTO widened VALUES (4294967297)")
+    try database.close()
+  }
+
+  /// The same directory has a policy with plain names, and a check with its table's name.
+  @Test func earlierExpressionsKeepTheirMeaning() async throws {
+    let directory = try await unpack("catalog-6.tgz")
+    let database = try Database.open(at: directory.path)
+    let steps = [
+      "ALTER TABLE member ADD a int DEFAULT 1", "ALTER TABLE guarded RENAME TO kept", "INSERT INTO kept VALUES (3)",
+      "SET ROLE reader", "SELECT a FROM kept",
+    ]
+    #expect(try answers(database, steps) == "a\n1\n")
+    try database.close()
+  }
+
   /// A table of format 1, by the build of commit 7c80d18: `SELECT g AS id, repeat(md5(g::text), 200) AS body, 'title ' || g AS title
   /// FROM generate_series(1, 50) g`, as `article`.
   @Test func longRowsAreAbridgedWhenTheirTablesAreMerged() async throws {

@@ -152,7 +152,10 @@ extension Binder {
       if let column = try scope.column(parts[0], at: position) {
         return placed(try variables?.meaning(parts[0], column, clause, at: position) ?? column)
       }
-      if let item = try scope.item(parts[0], schema: nil, at: position) { return row(of: item, at: place(position)) }
+      if let item = try scope.item(parts[0], schema: nil, at: position) {
+        meanings?.rows.insert(position)
+        return row(of: item, at: place(position))
+      }
       if parts[0] == "tableoid" {
         // Subqueries, functions and VALUES have none.
         let numbers = scope.namespace.items.compactMap { tableNumber(of: $0, at: place(position)) }

@@ -350,7 +350,7 @@ extension Binder {
       let own = index.keys.compactMap(\.expression?.tree)
       guard index.isUnique, Set(index.keys.compactMap(\.column)) == columns,
         own.allSatisfy({ key in expressions.contains { isSame($0, key, table) } }),
-        expressions.allSatisfy({ given in own.contains { isSame(given, $0, table) } })
+        expressions.allSatisfy({ given in own.contains { isSame(given, $0, table) } }), catalog.isValid(index)
       else { continue }
       found[index.id] = try implied(index.predicate, by: given, table)
     }
@@ -556,6 +556,7 @@ extension Binder {
     let columns = table.live.map {
       ScopeColumn(name: $0.name, expression: .column($0.place, $0.type), table: table.id, number: $0.number)
     }
+    meanings?.isOverOneRow = true
     // A check may ask in which table it stands.
     let relation = clause == .check ? table.id : nil
     scope.namespace = Namespace(

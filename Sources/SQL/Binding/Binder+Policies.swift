@@ -69,6 +69,8 @@ extension Binder {
     let schema = catalog.schema(table.schema)?.name
     scope.namespace = Namespace(
       items: [RangeItem(alias: table.name, schema: schema, columns: columns)], columns: columns)
+    if meanings != nil { scope.mentions = [] }
+    defer { meanings?.ownRow = scope.mentions ?? [] }
     return try condition(tree, scope, .policy, "POLICY")
   }
 

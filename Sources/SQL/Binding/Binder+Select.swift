@@ -339,6 +339,7 @@ extension Binder {
     {
       // A column of FROM comes before an output's name here: the other way round than in ORDER BY, as in PostgreSQL.
       output = parts.outputs.firstIndex { $0.name == names[0] }
+      meanings?.outputs[syntax.position] = output.map { $0 + 1 }
     } else {
       output = try self.output(repeatedBy: syntax, scope, .groupBy)
     }

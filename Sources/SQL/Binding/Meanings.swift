@@ -53,6 +53,14 @@ struct Meanings {
   var namings: [Int: String] = [:]
   /// How constants with dates and times are spelt; more than one way where one is compared with values of several types.
   var times: [Int: Set<String>] = [:]
+  /// Plain names that mean a relation's whole row.
+  var rows: Set<Int> = []
+  /// Plain names in GROUP BY that mean an output, and its number.
+  var outputs: [Int: Int] = [:]
+  /// In a policy: the names that have its table's in them and mean the row that is tested.
+  var ownRow: Set<Int> = []
+  /// Whether columns need no table's name, which is another in a partition, in a copy, or tomorrow.
+  var isOverOneRow = false
 
   /// Writes out what stands for the columns that are there now.
   fileprivate var expansion: QueryChange {
@@ -114,6 +122,9 @@ struct Meanings {
       name: { whole($0, schemas[$0.position]) },
       expression: { node in
         var node = node
+        if isOverOneRow, case .column(let parts) = node.kind, columns[node.position] != nil {
+          node.kind = .column(Array(parts.suffix(1)))
+        }
         if case .string = node.kind, let name = namings[node.position] { node.kind = .string(name) }
         if case .string = node.kind, let spellings = times[node.position], spellings.count == 1 {
           node.kind = .string(spellings.joined())
@@ -134,17 +145,19 @@ struct Meanings {
         copy.kind = .function(call)
         return copy
       })
-    // What a subquery calls a column stays.
-    change.target = { written, changed in
-      let name = outputName(written.expression)
-      guard changed.alias == nil, !written.expression.isStar, outputName(changed.expression) != name else {
-        return [changed]
-      }
-      var copy = changed
-      copy.alias = name
-      return [copy]
-    }
+    change.target = Self.keepingName
     return change
+  }
+
+  /// What a query calls a column stays.
+  static func keepingName(_ written: Syntax.Target, _ changed: Syntax.Target) -> [Syntax.Target] {
+    let name = outputName(written.expression)
+    guard changed.alias == nil, !written.expression.isStar, outputName(changed.expression) != name else {
+      return [changed]
+    }
+    var copy = changed
+    copy.alias = name
+    return [copy]
   }
 }
 
@@ -240,6 +253,15 @@ extension Binder {
   /// The query with nothing in it that would stand for columns that come later.
   func writtenOut(_ query: Syntax.Query) -> Syntax.Query {
     meanings.map { query.changed(by: $0.expansion) } ?? query
+  }
+
+  /// The same for the subqueries of a policy.
+  func writtenOut(_ condition: Syntax.Expression) -> Syntax.Expression {
+    _ = condition.mapped { node in
+      if case .column = node.kind { meanings?.aliases[node.position] = nil }
+      return node
+    }
+    return meanings.map { condition.changed(by: $0.expansion) } ?? condition
   }
 
   /// The query as a view with this path keeps it.

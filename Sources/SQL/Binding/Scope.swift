@@ -83,6 +83,9 @@ final class Scope {
   /// Where the subquery stands that is being bound below; nil in FROM.
   var subqueryClause: Clause?
 
+  /// The places of the names that have meant one of its items, where somebody wants to know.
+  var mentions: Set<Int>?
+
   init(parent: Scope?) { self.parent = parent }
 
   func commonTable(_ name: String) -> Int? { commonTables[name] ?? parent?.commonTable(name) }
@@ -191,8 +194,9 @@ extension Scope {
       }
       found = place
     }
-    if let found { return items[found] }
-    return try parent?.item(name, schema: schema, at: position)
+    guard let found else { return try parent?.item(name, schema: schema, at: position) }
+    mentions?.insert(position)
+    return items[found]
   }
 
   /// A column whose name looks like `name`, for the hint; where a table was named too, they differ by three letters at most.

@@ -47,16 +47,6 @@ package struct RowSecurity: Hashable, Sendable {
     policies.append(policy)
     policies.sort { $0.name < $1.name }
   }
-
-  /// With `change` made to every expression.
-  func mapped(_ change: (StoredExpression) -> StoredExpression) -> RowSecurity {
-    var copy = self
-    for place in copy.policies.indices {
-      copy.policies[place].condition = copy.policies[place].condition.map(change)
-      copy.policies[place].check = copy.policies[place].check.map(change)
-    }
-    return copy
-  }
 }
 
 // MARK: As stored

@@ -112,7 +112,8 @@ extension SystemCatalog {
         rows.append([
           oid(index.id), oid(index.table), int(index.keys.count + index.included.count), int(index.keys.count),
           flag(index.isUnique), flag(index.nullsNotDistinct), flag(index.isPrimary), flag(!index.exclusion.isEmpty),
-          flag(!index.deferrable), flag(false), flag(context.isValid(index)), flag(false), flag(true), flag(true),
+          flag(!index.deferrable), flag(false), flag(context.catalog.isValid(index)), flag(false), flag(true),
+          flag(true),
           flag(context.catalog.replicaIdentities[index.table]?.index == index.id),
           try vector(index.keys.map { $0.column ?? 0 } + index.included, .int2),
           try vector(
@@ -304,11 +305,6 @@ extension SystemCatalog {
 }
 
 extension SystemContext {
-  /// An index of a partitioned table is complete when each partition has one that is attached to it.
-  fileprivate func isValid(_ index: IndexDescriptor) -> Bool {
-    guard let table = catalog.tables[index.table], table.isPartitioned else { return true }
-    return catalog.children(of: table).allSatisfy { $0.indexes.contains { $0.parent == index.id && isValid($0) } }
-  }
 
   /// pg_class.relam of an index; nil for other relations.
   fileprivate func accessMethod(_ id: ObjectID) -> Int? {

@@ -63,6 +63,12 @@ extension CatalogSnapshot {
     return found
   }
 
+  /// An index of a partitioned table is complete when each partition has one that is attached to it.
+  func isValid(_ index: IndexDescriptor) -> Bool {
+    guard let table = tables[index.table], table.isPartitioned else { return true }
+    return children(of: table).allSatisfy { $0.indexes.contains { $0.parent == index.id && isValid($0) } }
+  }
+
   /// The index, and those of partitioned tables that it is part of.
   func lineage(of index: IndexDescriptor) -> [ObjectID] {
     var found = [index.id]

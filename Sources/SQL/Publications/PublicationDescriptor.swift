@@ -31,14 +31,6 @@ package struct PublicationDescriptor: Hashable, Sendable {
   /// All tables of these schemas, those that are yet to be made, too.
   package var schemas: [ObjectID] = []
 
-  /// With a column's new name in its table's condition; nil where it is not named there.
-  func renaming(_ column: String, of table: ObjectID, to new: String) -> PublicationDescriptor? {
-    var copy = self
-    for place in copy.members.indices where copy.members[place].table == table {
-      copy.members[place].condition = copy.members[place].condition?.renaming(column, new)
-    }
-    return copy == self ? nil : copy
-  }
 }
 
 extension PublicationDescriptor {

@@ -29,6 +29,10 @@ final class PreparedForeignKey {
   /// ones are assigned, which fails where they do not fit.
   let parameterTypes: [SQLType]
   private let childRows: String
+  /// For each column that is cast to be compared, the referenced type; empty if none is.
+  private let castTypes: [TypeID?]
+  private var casts: [CompiledExpression?] = []
+  private lazy var context = EvaluationContext(arena: arena)
   /// Of the referenced columns: partitions number them in their own ways.
   private let names: [String]
   private let target: Target?
@@ -44,7 +48,10 @@ final class PreparedForeignKey {
     let referenced = key.referencedColumns.map { (numbering ?? parent).column($0) }
     let names = referenced.map(\.name)
     (catalogSerial, self.key, self.parent, self.child, self.names) = (catalog.serial, key, parent, child, names)
-    let own = key.columns.map { child.column($0).type.id }.map { $0 == .int2 || $0 == .int4 ? .int8 : $0 }
+    let types = key.columns.map { child.column($0).type.id }
+    let cast: [TypeID?] = zip(types, referenced).map { $0.isCast(toReferTo: $1.type.id) ? $1.type.id : nil }
+    castTypes = cast.contains { $0 != nil } ? cast : []
+    let own: [TypeID] = zip(types, cast).map { $1 ?? ($0 == .int2 || $0 == .int4 ? .int8 : $0) }
     parameterTypes = (own + referenced.map(\.type.id)).map { SQLType($0) }
     childRows = catalog.ownRows(of: child)
     target =
@@ -52,6 +59,26 @@ final class PreparedForeignKey {
   }
 
   // MARK: The referenced rows
+
+  /// The values of a row that refers, as the referenced row has them. All else here takes these.
+  func referenced(by values: [Datum], _ session: SQLSession) throws(SQLError) -> [Datum] {
+    guard !castTypes.isEmpty else { return values }
+    if casts.isEmpty {
+      let resolver = try session.makeBinder().resolver
+      casts = try zip(key.columns, castTypes).map { (number, type) throws(SQLError) in
+        guard let type else { return nil }
+        return try CompiledExpression(
+          try resolver.coerce(.column(0, child.column(number).type), to: SQLType(type), .explicit))
+      }
+    }
+    arena.reset()
+    let row = ValueBuffer(1)
+    return try zip(values, casts).map { (value, cast) throws(SQLError) in
+      guard let cast else { return value }
+      row[0] = value.value(in: arena)
+      return Datum(try cast.value(row.frame, &context))
+    }
+  }
 
   /// The key of the entry that a row with these values has, valid until the next call. Nil if there can be no such row.
   func entry(_ values: [Datum], _ session: SQLSession) throws(SQLError) -> (key: Bytes, target: Target)? {
@@ -95,7 +122,11 @@ final class PreparedForeignKey {
     : update(key.onDelete, key.setColumns.isEmpty ? key.columns : key.setColumns)
   private(set) lazy var onUpdate = update(key.onUpdate, key.columns)
 
-  private var condition: String { equations(key.columns) { "$\($0 + 1)" }.joined(separator: " AND ") }
+  private var condition: String {
+    key.columns.enumerated().map { place, number in
+      "\(child.column(number).text(comparedWith: parameterTypes[place].id)) = $\(place + 1)"
+    }.joined(separator: " AND ")
+  }
 
   private func update(_ action: ForeignKey.Action, _ columns: [Int]) -> String {
     let sets = equations(columns) {
@@ -106,6 +137,28 @@ final class PreparedForeignKey {
 
   private func equations(_ columns: [Int], _ value: (Int) -> String) -> [String] {
     columns.enumerated().map { "\(SQLWriter.quoted(child.column($1).name)) = \(value($0))" }
+  }
+}
+
+extension TypeID {
+  /// Whether a foreign key casts its values to look them up among those of `referenced`: as PostgreSQL does unasked, and alike in
+  /// every session.
+  func isCast(toReferTo referenced: TypeID) -> Bool {
+    switch referenced {
+    case .numeric: [.int2, .int4, .int8].contains(self)
+    case .float4, .float8: self != referenced && [.int2, .int4, .int8, .numeric, .float4].contains(self)
+    case .text, .varchar: self == .bpchar || self == .citext
+    case .bpchar: self == .text || self == .varchar
+    case .timestamp: self == .date
+    default: false
+    }
+  }
+}
+
+extension ColumnDescriptor {
+  /// As statements for foreign keys name it.
+  func text(comparedWith referenced: TypeID) -> String {
+    SQLWriter.quoted(name) + (type.id.isCast(toReferTo: referenced) ? "::pg_catalog.\"\(referenced.info.name)\"" : "")
   }
 }
 

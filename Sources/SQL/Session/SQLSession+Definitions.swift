@@ -87,9 +87,15 @@ extension SQLSession {
   ) throws(SQLError) -> String {
     let outer = definitionStart
     defer { definitionStart = outer }
+    func run(_ sink: any ResultSink) throws(SQLError) -> String {
+      let tag = try DefinitionRunner(self, sink, prepared, parameters).run(statement)
+      // It passes over stored texts that cannot be bound, and a cancel may have been why.
+      try checkInterrupt()
+      return tag
+    }
     guard transaction?.isolation == .readCommitted else {
       definitionStart = nil
-      return try DefinitionRunner(self, sink, prepared, parameters).run(statement)
+      return try run(sink)
     }
     let notices = NoticeReserve(sink)
     var attempt = 0
@@ -97,7 +103,7 @@ extension SQLSession {
       definitionStart = nil
       let depth = beginSubtransaction()
       do throws(SQLError) {
-        let tag = try DefinitionRunner(self, notices, prepared, parameters).run(statement)
+        let tag = try run(notices)
         endSubtransaction(depth)
         notices.give()
         return tag

@@ -58,7 +58,7 @@ extension SQLSession {
       if isReplica { return check.rule.isReference }
       guard mayDrop, case .reference = check.rule.kind, let values = check.new else { return false }
       if !deferredChecks.isDeferred(check.rule), let foreign = check.rule.foreignKey(in: catalog),
-        try holdsReferenced(foreign, values, locksMissing: false, transaction)
+        try holdsReferenced(foreign, try foreign.referenced(by: values, self), locksMissing: false, transaction)
       {
         return true
       }
@@ -90,15 +90,16 @@ extension SQLSession {
     throws(SQLError)
   {
     guard let foreign = rule.foreignKey(in: try catalog()) else { return }
-    if try holdsReferenced(foreign, values, locksMissing: true, transaction) { return }
+    let sought = try foreign.referenced(by: values, self)
+    if try holdsReferenced(foreign, sought, locksMissing: true, transaction) { return }
     // A definition may have written the table, or its index, anew.
     try freshSnapshot()
     if tries > 1, try catalog().serial != foreign.catalogSerial {
       return try require(rule, values, transaction, tries: tries - 1)
     }
     // Where the check was put off, the row may have been changed or removed since.
-    guard try runReference(foreign.selectOne, values, foreign.parameterTypes) > 0 else { return }
-    if transaction.isolation == .repeatableRead { try refuseVanishedRow(foreign, values, transaction) }
+    guard try runReference(foreign.selectOne, sought, foreign.parameterTypes) > 0 else { return }
+    if transaction.isolation == .repeatableRead { try refuseVanishedRow(foreign, sought, transaction) }
     let (table, parent, key) = (foreign.child, foreign.parent, foreign.key)
     throw SQLError(
       .foreignKeyViolation,
@@ -110,7 +111,9 @@ extension SQLSession {
   /// Whether rows of `table` refer to none of `parent`: one join for all of them.
   func hasOrphans(_ table: TableDescriptor, _ key: ForeignKey, _ parent: TableDescriptor) throws(SQLError) -> Bool {
     let own = key.columns.map { "c." + SQLWriter.quoted(table.column($0).name) }
-    let equal = zip(own, key.referencedColumns).map { "\($0) = p.\(SQLWriter.quoted(parent.column($1).name))" }
+    let equal = zip(key.columns, key.referencedColumns.map { parent.column($0) }).map {
+      "c.\(table.column($0).text(comparedWith: $1.type.id)) = p.\(SQLWriter.quoted($1.name))"
+    }
     let refers = own.map { "\($0) IS NOT NULL" }.joined(separator: key.matchFull ? " OR " : " AND ")
     let text = """
       SELECT count(*) FROM \(try catalog().ownRows(of: table)) c WHERE (\(refers)) AND NOT EXISTS (

@@ -15,10 +15,7 @@ package enum ArrayFunctions {
       return try ArrayBuilder.make(values, element: element, arena)
     }
     for index in 0..<items.count {
-      guard !items[index].isNull else {
-        throw SQLError(SQLState(rawValue: "22004"), "null array element not allowed in this context")
-      }
-      values.append(items[index])
+      values.append(items[index].isNull ? try ArrayBuilder.make([], element: element, arena) : items[index])
     }
     return try stacked(
       values, element, arena, otherwise: "multidimensional arrays must have array expressions with matching dimensions")

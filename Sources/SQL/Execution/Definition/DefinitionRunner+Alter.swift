@@ -43,7 +43,6 @@ extension DefinitionRunner {
       guard let actions = byStep.removeValue(forKey: step) else { continue }
       for action in actions { try checkOnly(action, table, isOnly: isOnly) }
       guard step != .setType else {
-        retyped = []
         try retype(actions, table.id, isOnly: isOnly)
         continue
       }
@@ -194,7 +193,9 @@ extension DefinitionRunner {
       record.isUnlogged = !isLogged
       try put(.table(record))
     case .replicaIdentity(let identity): try setReplicaIdentity(identity, table)
-    case .dropExpression(let name, _): try change(name, table) { $0.generated = nil }
+    case .dropExpression(let name, _):
+      try refuseInherited(try column(name, table), table, "drop generation expression from")
+      try change(name, table) { $0.generated = nil }
     case .addIdentity(let name, let identity): try addIdentity(name, identity, table)
     case .setIdentity(let name, let always, let options): try setIdentity(name, always, options, table)
     case .dropIdentity(let name, let ifExists): try dropIdentity(name, ifExists: ifExists, table)
@@ -245,6 +246,7 @@ extension DefinitionRunner {
       throw SQLError(
         .duplicateColumn, "column \"\(definition.name.text)\" of relation \"\(table.name)\" already exists")
     }
+    try makeWay(for: definition.name.text, in: table.id)
     var record = table.record
     var constraints: [Syntax.TableConstraint] = []
     var sequences: [SequenceDescriptor] = []
@@ -276,7 +278,15 @@ extension DefinitionRunner {
     }
     if value.volatility == .immutable || value.volatility == .stable, column.generated == nil {
       // Rows that are there read the column as this value; they are not touched.
-      column.missing = try session.evaluate([OutputColumn(name: "", expression: value)], binder)[0]
+      do throws(SQLError) {
+        column.missing = try session.evaluate([OutputColumn(name: "", expression: value)], binder)[0]
+      } catch {
+        // A domain refuses the value of a row, if there is one.
+        guard column.type.domain != 0, error.state == .notNullViolation || error.state == .checkViolation else {
+          throw error
+        }
+        for holder in try [table] + catalog().descendants(of: table) { try refuseRows(holder, with: error) }
+      }
       record.columns[place] = column
       if column.notNull, column.missing.isNull { try refuseRows(table, column) }
       try put(.table(record))
@@ -288,6 +298,9 @@ extension DefinitionRunner {
     }
     try forChildren(of: table) { (child) throws(SQLError) in
       try self.changingRows(of: child) { () throws(SQLError) in try self.addInherited(column, value, child) }
+    }
+    for holder in try [self.table(table.id)] + catalog().descendants(of: table) {
+      try rebuild(holder.secondaryIndexes.filter { $0.readsWholeRows(of: holder) }, concurrently: false)
     }
     try addConstraints(constraints, to: table.id, isNew: false)
   }
@@ -305,6 +318,7 @@ extension DefinitionRunner {
         .successfulCompletion,
         "merging definition of column \"\(column.name)\" for child \"\(table.name)\"")
     }
+    try makeWay(for: column.name, in: table.id)
     var copy = column
     copy.number = table.columns.count + 1
     copy.identity = nil
@@ -344,12 +358,15 @@ extension DefinitionRunner {
 
   /// A new NOT NULL column without a value is possible only in an empty table.
   private func refuseRows(_ table: TableDescriptor, _ column: ColumnDescriptor) throws(SQLError) {
+    let error = SQLError(
+      .notNullViolation, "column \"\(column.name)\" of relation \"\(table.name)\" contains null values",
+      table: table.name, column: column.name)
+    try refuseRows(table, with: error)
+  }
+
+  private func refuseRows(_ table: TableDescriptor, with error: SQLError) throws(SQLError) {
     try lockForChange(table)
-    try forEachRow(table) { (_, _) throws(SQLError) in
-      throw SQLError(
-        .notNullViolation, "column \"\(column.name)\" of relation \"\(table.name)\" contains null values",
-        table: table.name, column: column.name)
-    }
+    try forEachRow(table) { (_, _) throws(SQLError) in throw error }
   }
 
   func dropColumn(
@@ -421,7 +438,9 @@ extension DefinitionRunner {
       try apply { $0.remove(.trigger(trigger)) }
     }
     try dropPolicies(reading: column, of: table, cascade: cascade)
-    let referring = (catalog.referencing[table.id] ?? []).filter { $0.key.referencedColumns.contains(column.number) }
+    let referring = (catalog.referencing[table.id] ?? []).filter {
+      ($0.key.referencedColumns + (catalog.index($0.key.referencedIndex)?.included ?? [])).contains(column.number)
+    }
     if let reference = referring.first, !cascade {
       throw SQLError(
         .dependentObjects,
@@ -431,8 +450,7 @@ extension DefinitionRunner {
         hint: "Use DROP ... CASCADE to drop the dependent objects too.")
     }
     for reference in referring { try dropForeignKey(reference.key, reference.table) }
-    let others = try self.views(without: column, of: table)
-    try apply { changes in for view in others { changes.put(view) } }
+    try put(try readers(without: column, of: table))
     let binder = try session.makeBinder()
     var record = table.record
     // Constraints and indexes over the column go with it.
@@ -440,8 +458,7 @@ extension DefinitionRunner {
       ((try? binder.rowCondition(check.expression.tree, table, .check))?.columnsUsed.contains(column.place)) ?? false
     }
     record.foreignKeys.removeAll { key in
-      key.columns.contains(column.number)
-        || key.referencedTable == table.id && key.referencedColumns.contains(column.number)
+      key.columns.contains(column.number) || referring.contains { $0.key.id == key.id }
     }
     let indexes = table.indexes.filter { index in
       index.included.contains(column.number)
@@ -465,25 +482,22 @@ extension DefinitionRunner {
     record.columns[place].sequence = nil
     record.columns[place].missing = .null
     record.columns[place].name = "........pg.dropped.\(column.number)........"
-    if let primary = indexes.first(where: \.isPrimary) {
-      try rewrite(table, into: record, primary: .some(nil)) { (_, new, _) throws(SQLError) in new[place] = .null }
-      let rest = indexes.filter { !$0.isPrimary }
-      try apply { changes in
-        changes.remove(.index(primary))
-        for index in rest { changes.remove(.index(index)) }
-        for sequence in sequences { changes.remove(.sequence(sequence)) }
-      }
-      return
+    if indexes.contains(where: \.isPrimary) {
+      let source = TableDescriptor(
+        table.record, indexes: table.indexes.filter { $0.isPrimary || !indexes.contains($0) })
+      try rewrite(source, into: record, primary: .some(nil)) { (_, new, _) throws(SQLError) in new[place] = .null }
+      record = try self.table(table.id).record
     }
     let final = record
     try lockRecords(of: table)
     try apply { changes in
       changes.put(.table(final))
       for index in indexes { changes.remove(.index(index)) }
-      for sequence in sequences { changes.remove(.sequence(sequence)) }
       changes.comment(.init(table.id, column.number), nil)
     }
-    for index in indexes { try deleteEntries(of: index) }
+    for index in indexes where !index.isPrimary { try deleteEntries(of: index) }
+    // Other defaults may take numbers from them.
+    try dropAll(sequences.map { .sequence($0) }, cascade: cascade)
   }
 
   private func dropForeignKey(_ key: ForeignKey, _ id: ObjectID) throws(SQLError) {
@@ -493,7 +507,7 @@ extension DefinitionRunner {
     try put(.table(record))
   }
 
-  private func setNotNull(_ name: Syntax.Name, _ table: TableDescriptor) throws(SQLError) {
+  func setNotNull(_ name: Syntax.Name, _ table: TableDescriptor) throws(SQLError) {
     let column = try column(name, table)
     try lockForChange(table)
     func proves(_ condition: Syntax.Expression) -> Bool {

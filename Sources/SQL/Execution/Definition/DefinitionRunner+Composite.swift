@@ -105,7 +105,7 @@ extension DefinitionRunner {
       try changingFields(of: changed.type, "composite type \(changed.name)", dropping: dropped, cascade: cascade) {
         () throws(SQLError) in try self.put(.type(changed))
       }
-      try reshape(changed.type, sources: sources)
+      try reshape(changed.type, sources: sources, of: old.count)
     }
   }
 
@@ -115,7 +115,7 @@ extension DefinitionRunner {
     let kept = old.indices.filter { old[$0].name != name }
     type.definition = .composite(kept.map { old[$0] })
     try put(.type(type))
-    try reshape(type.type, sources: kept)
+    try reshape(type.type, sources: kept, of: old.count)
   }
 
   // MARK: What has the type
@@ -176,10 +176,10 @@ extension DefinitionRunner {
 
   /// Writes the stored values of a type again whose fields have changed.
   ///
-  /// - Parameter sources: for each field of the type as it is now, where it was.
-  func reshape(_ type: SQLType, sources: [Int?]) throws(SQLError) {
+  /// - Parameter sources: for each field of the type as it is now, where it was among the `count` old ones.
+  func reshape(_ type: SQLType, sources: [Int?], of count: Int) throws(SQLError) {
     let catalog = try catalog()
-    guard let attributes = catalog.attributes(of: type.id), sources != Array(attributes.indices) else { return }
+    guard let attributes = catalog.attributes(of: type.id), sources != Array(0..<count) else { return }
     let reshaping = RowReshaping(type: type.id, fields: zip(attributes, sources).map { (type: $0.type, source: $1) })
     for table in try tables(holding: type) {
       var places: [(place: Int, type: TypeID)] = []
@@ -194,6 +194,7 @@ extension DefinitionRunner {
       try rewrite(table, into: record, primary: nil) { (old, new, context) throws(SQLError) in
         for (place, own) in places { new[place] = try reshaping.value(old[place], own, context.arena) }
       }
+      try requireDistinct(try self.table(table.id).indexes)
     }
   }
 
@@ -251,6 +252,6 @@ extension DefinitionRunner {
     try changingFields(of: type, "table \(table.name)", dropping: dropped, cascade: cascade, change)
     let numbers = table.live.map(\.number)
     let now = try self.catalog().tables[table.id]?.live ?? []
-    try reshape(type, sources: now.map { numbers.firstIndex(of: $0.number) })
+    try reshape(type, sources: now.map { numbers.firstIndex(of: $0.number) }, of: numbers.count)
   }
 }

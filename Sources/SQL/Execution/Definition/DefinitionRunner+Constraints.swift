@@ -135,7 +135,7 @@ extension DefinitionRunner {
 
   private func addPrimaryKey(
     _ constraint: Syntax.TableConstraint, _ columns: [Syntax.Name], _ table: TableDescriptor, included: [Int] = [],
-    isNew: Bool, isOnly: Bool = false
+    isNew: Bool, isOnly: Bool = false, id: ObjectID? = nil
   ) throws(SQLError) {
     guard table.primaryIndex == nil else {
       throw SQLError(
@@ -155,10 +155,16 @@ extension DefinitionRunner {
       throw SQLError(.duplicateTable, "relation \"\(name)\" already exists")
     }
     tellImplicitIndex(name, "PRIMARY KEY", table, isNew: isNew)
+    let id = if let id { id } else { try newID() }
     let index = IndexDescriptor(
-      id: try newID(), name: name, schema: table.schema, table: table.id, storage: table.storage, isUnique: true,
+      id: id, name: name, schema: table.schema, table: table.id, storage: table.storage, isUnique: true,
       isPrimary: true, constraint: try newID(), keys: keys, included: included)
     try makePrimary(index, table, isNew: isNew, isOnly: isOnly)
+    guard !isOnly, !table.isPartitioned else { return }
+    // Those that inherit get no key, but its NOT NULL.
+    for heir in try catalog().descendants(of: table) {
+      for column in columns { try setNotNull(column, try self.table(heir.id)) }
+    }
   }
 
   /// A unique key can be kept among partitions only where equal keys are in the same one.
@@ -269,7 +275,7 @@ extension DefinitionRunner {
         "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"\(name.text)\" to \"\(newName)\"")
     }
     if case .primaryKeyUsingIndex = constraint.kind {
-      // The primary key's index is the table itself.
+      // The primary key's index is the table itself. Foreign keys and the replica identity know it by its number.
       let dropped = index
       try apply { changes in
         changes.put(.table(table.record))
@@ -278,7 +284,13 @@ extension DefinitionRunner {
       try deleteAll(index.storage)
       var own = constraint
       own.name = Syntax.Name(newName)
-      return try addPrimaryKey(own, columns, try self.table(table.id), included: index.included, isNew: false)
+      return try addPrimaryKey(
+        own, columns, try self.table(table.id), included: index.included, isNew: false, id: index.id)
+    }
+    if constraint.deferral.isDeferrable,
+      try catalog().references(to: table).contains(where: { $0.key.referencedIndex == index.id })
+    {
+      throw deferrableTarget(table, at: constraint.position)
     }
     index.name = newName
     index.constraint = try newID()
@@ -374,6 +386,27 @@ extension DefinitionRunner {
 
   // MARK: Foreign keys
 
+  private func deferrableTarget(_ parent: TableDescriptor, at position: Int) -> SQLError {
+    SQLError(
+      .objectNotInState, "cannot use a deferrable unique constraint for referenced table \"\(parent.name)\"",
+      position: place(position))
+  }
+
+  /// - Throws: datatype_mismatch (42804) unless the key's columns can be compared with those that they refer to.
+  func checkTypes(_ key: ForeignKey, _ table: TableDescriptor, _ parent: TableDescriptor, at position: Int = 0)
+    throws(SQLError)
+  {
+    for (own, other) in zip(key.columns.map { table.column($0) }, key.referencedColumns.map { parent.column($0) })
+    where !KeyConditions.isCompatible(own.type.id, with: other.type.id) && !own.type.id.isCast(toReferTo: other.type.id)
+    {
+      throw SQLError(
+        .datatypeMismatch, "foreign key constraint \"\(key.name)\" cannot be implemented",
+        detail:
+          "Key columns \"\(own.name)\" and \"\(other.name)\" are of incompatible types: \(own.type.description) and \(other.type.description).",
+        position: place(position))
+    }
+  }
+
   private func addForeignKey(
     _ constraint: Syntax.TableConstraint, _ names: [Syntax.Name], _ reference: Syntax.Reference,
     _ table: TableDescriptor, isNew: Bool
@@ -414,13 +447,11 @@ extension DefinitionRunner {
     guard
       let index = parent.indexes.first(where: {
         $0.refusesDuplicates && $0.predicate == nil && $0.keys.allSatisfy { $0.column != nil }
-          && Set($0.keys.compactMap(\.column)) == Set(referenced)
+          && Set($0.keys.compactMap(\.column)) == Set(referenced) && binder.catalog.isValid($0)
       })
     else {
       if parent.indexes.contains(where: { $0.deferrable && Set($0.keys.compactMap(\.column)) == Set(referenced) }) {
-        throw SQLError(
-          .objectNotInState, "cannot use a deferrable unique constraint for referenced table \"\(parent.name)\"",
-          position: place(reference.table.position))
+        throw deferrableTarget(parent, at: reference.table.position)
       }
       throw SQLError(
         SQLState(rawValue: "42830"),
@@ -432,17 +463,6 @@ extension DefinitionRunner {
     if constraint.name == nil {
       name = try freeName(table.name, joined, "fkey", table.schema, taken: constraintNames(table))
     }
-    for (own, other) in zip(columns, referenced) {
-      let a = table.column(own).type
-      let b = parent.column(other).type
-      guard KeyConditions.isCompatible(a.id, with: b.id) else {
-        throw SQLError(
-          .datatypeMismatch, "foreign key constraint \"\(name)\" cannot be implemented",
-          detail:
-            "Key columns \"\(table.column(own).name)\" and \"\(parent.column(other).name)\" are of incompatible types: \(a.description) and \(b.description).",
-          position: place(constraint.position))
-      }
-    }
     guard (parent.schema == .temporarySchema) == (table.schema == .temporarySchema) else {
       let kind = table.schema == .temporarySchema ? "temporary" : "permanent"
       throw SQLError(
@@ -452,6 +472,7 @@ extension DefinitionRunner {
     var key = ForeignKey(
       id: try newID(), name: name, columns: columns, referencedTable: parent.id, referencedColumns: referenced,
       referencedIndex: index.id)
+    try checkTypes(key, table, parent, at: constraint.position)
     key.matchFull = reference.match == .full
     (key.onDelete, key.setColumns) = try action(reference.onDelete, table)
     key.onUpdate = try action(reference.onUpdate, table).0

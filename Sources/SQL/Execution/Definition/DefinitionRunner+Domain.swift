@@ -178,11 +178,15 @@ extension DefinitionRunner {
     }
   }
 
-  /// Calls `body` with every stored value of the domain. Arrays of it keep it as it is, as in PostgreSQL.
+  /// Calls `body` with every stored value of the domain. Arrays and rows with it keep it as it is, as in PostgreSQL.
   private func forEachValue(
     of type: TypeDescriptor,
     _ body: (Value, TableDescriptor, ColumnDescriptor, EvaluatingSource) throws(SQLError) -> Void
   ) throws(SQLError) {
+    let all = try catalog().everything
+    for rows in all.types + all.rowTypes where rows.attributes?.contains(where: { isMade($0.type, of: type) }) == true {
+      try refuseStored(rows.type, as: "type", type.name)
+    }
     let (state, evaluator) = try makeEvaluator()
     defer { withExtendedLifetime(state) {} }
     for table in try catalog().allTables {

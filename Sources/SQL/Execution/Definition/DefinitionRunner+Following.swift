@@ -1,7 +1,7 @@
 internal import Syntax
 internal import Values
 
-// Views keep their queries as text. Where something that they name gets another name or schema, the text is written anew:
+// Views and policies, the readers, keep their queries as text. Where something that they name gets another name or schema, the text is written anew:
 //
 //   a column     gets its new name wherever the view names it. What a list shows keeps its own: `SELECT new AS old`
 //   a relation   gets its new name, and in FROM the old one as its alias: `FROM new AS old`
@@ -11,40 +11,47 @@ internal import Values
 // 2. A column by which a view joins (USING) has one name on both sides: it cannot be renamed.
 
 extension DefinitionRunner {
-  /// The views that read a column, as they are once it is called `new`.
-  func views(
+  /// The readers of a column, as they are once it is called `new`.
+  func readers(
     following column: Meanings.Column, called old: String, to new: String
   ) throws(SQLError) -> [CatalogRecord] {
-    try views(naming: column.relation) { (view, meanings) throws(SQLError) in
+    try readers(naming: column.relation) { (reader, meanings) throws(SQLError) in
       guard !meanings.joined.contains(column) else {
         throw SQLError(
-          .featureNotSupported, "cannot rename a column by which a view joins",
-          detail: "view \(view.name) says USING (\(SQLWriter.quoted(old)))",
-          hint: "Drop the view, rename, and create the view again.")
+          .featureNotSupported, "cannot rename a column by which a \(reader.kind) joins",
+          detail: "\(reader.name) says USING (\(SQLWriter.quoted(old)))",
+          hint: "Drop the \(reader.kind), rename, and create the \(reader.kind) again.")
       }
-      var change = QueryChange(expression: { node in
+      return QueryChange(keepingOutputs: { node in
         guard case .column(let parts) = node.kind, meanings.columns[node.position] == column else { return node }
         let qualifier = parts.count > 1 ? Array(parts.dropLast()) : meanings.aliases[node.position].map { [$0] } ?? []
         var copy = node
         copy.kind = .column(qualifier + [new])
         return copy
       })
-      change.target = { written, changed in
-        let name = outputName(written.expression)
-        var copy = changed
-        if written.alias == nil, outputName(changed.expression) != name { copy.alias = name }
-        return [copy]
-      }
-      return change
     }
   }
 
-  /// The views that name the columns of a table one by one, `t AS x (a, b)`, as they are without one that they do not read.
-  func views(
+  /// Before a relation gets a column of this name: what its readers mean by the plain name gets another spelling.
+  func makeWay(for name: String, in relation: ObjectID) throws(SQLError) {
+    let records = try readers(naming: relation, mentioning: name) { (_, meanings) throws(SQLError) in
+      QueryChange(keepingOutputs: { node in
+        guard case .column([name]) = node.kind else { return node }
+        if let number = meanings.outputs[node.position] { return Syntax.Expression(.number("\(number)")) }
+        // A bare `t.*` in a list would be its columns.
+        return meanings.rows.contains(node.position)
+          ? Syntax.Expression(.coalesce([Syntax.Expression(.star([name]))])) : node
+      })
+    }
+    try put(records)
+  }
+
+  /// The readers that name the columns of a table one by one, `t AS x (a, b)`, as they are without one that they do not read.
+  func readers(
     without column: ColumnDescriptor, of table: TableDescriptor
   ) throws(SQLError) -> [CatalogRecord] {
     guard let place = table.live.firstIndex(where: { $0.number == column.number }) else { return [] }
-    return try views(naming: table.id) { (_, meanings) throws(SQLError) in
+    return try readers(naming: table.id) { (_, meanings) throws(SQLError) in
       var change = QueryChange()
       change.reference = { written, changed in
         guard meanings.objects[written.relation.name.position] == table.id, var alias = changed.alias,
@@ -59,8 +66,8 @@ extension DefinitionRunner {
     }
   }
 
-  /// Gives all views that name a relation or a type its new name, which `rename` makes of the old one.
-  func rewriteViews(
+  /// Gives all readers that name a relation or a type its new name, which `rename` makes of the old one.
+  func rewriteReaders(
     naming object: ObjectID, called old: String, _ rename: @escaping (inout Syntax.QualifiedName) -> Void
   ) throws(SQLError) {
     let catalog = try catalog()
@@ -70,7 +77,7 @@ extension DefinitionRunner {
       return copy
     }
     let maker = catalog.maker(of: object)
-    let records = try views(naming: object) { (view, meanings) throws(SQLError) in
+    let records = try readers(naming: object) { (reader, meanings) throws(SQLError) in
       var change = QueryChange(
         name: { meanings.objects[$0.position] == object ? renamed($0) : $0 },
         expression: { node in
@@ -81,7 +88,7 @@ extension DefinitionRunner {
             return copy
           }
           return node.renamingCalls(of: maker, rename).renamingRelations { name in
-            let found = try? catalog.relation(name, searchPath: view.searchPath)
+            let found = try? catalog.relation(name, searchPath: reader.searchPath)
             return found?.id == object ? renamed(name) : name
           }
         })
@@ -94,43 +101,122 @@ extension DefinitionRunner {
       }
       return change
     }
-    try apply { changes in for record in records { changes.put(record) } }
+    try put(records)
   }
 
-  /// What `change` makes of the queries of the views that name something.
-  private func views(
-    naming object: ObjectID, _ change: (ViewDescriptor, Meanings) throws(SQLError) -> QueryChange
+  /// Gives a table's new name to its own expressions, where they call their row by it. The catalog has that name already.
+  func rewriteOwnRows(of table: TableDescriptor, as new: String) throws(SQLError) {
+    try rewriteExpressions(of: catalog().naming(table.id)) { (stored, site) throws(SQLError) in
+      guard site.table == table.id, site != .trigger(table: table.id) else { return stored }
+      guard case .policy = site else {
+        return StoredExpression(
+          stored.tree.mapped { node in
+            if case .column(let parts) = node.kind, let name = parts.last,
+              table.column(named: name) != nil || name == "tableoid"
+            {
+              return Syntax.Expression(.column([name]), node.position)
+            }
+            return node.callingItsRow(new)
+          })
+      }
+      guard let (tree, binder) = try read(stored, at: site, over: table), let places = binder.meanings?.ownRow else {
+        return stored
+      }
+      let changed = StoredExpression(
+        tree.changed(by: QueryChange(keepingOutputs: { places.contains($0.position) ? $0.callingItsRow(new) : $0 })))
+      guard try read(changed, at: site)?.binder.meanings?.ownRow.count == places.count else {
+        throw SQLError(
+          .featureNotSupported,
+          "cannot rename table \"\(table.name)\": one of its policies calls something else \"\(new)\"",
+          hint: "Change that name with ALTER POLICY first.")
+      }
+      return changed
+    }
+  }
+
+  /// A policy's tree with the places of its text, and who has noted their meanings; nil if it means nothing.
+  private func read(
+    _ stored: StoredExpression, at site: ExpressionSite, over shape: TableDescriptor? = nil
+  ) throws(SQLError) -> (tree: Syntax.Expression, binder: Binder)? {
+    let tree = try SQLParser.parseExpression(stored.text)
+    let binder = try session.makeBinder(checksRights: false)
+    (binder.meanings, binder.columnsUsed) = (Meanings(), [:])
+    return (try? binder.bind(stored: tree, at: site, over: shape)) == nil ? nil : (tree, binder)
+  }
+
+  private typealias Reader = (kind: String, name: String, searchPath: [String])
+
+  /// What `change` makes of the readers that name something.
+  ///
+  /// - Parameter word: views that do not have this name in them are left as they are.
+  private func readers(
+    naming object: ObjectID, mentioning word: String? = nil,
+    _ change: (Reader, Meanings) throws(SQLError) -> QueryChange
   ) throws(SQLError) -> [CatalogRecord] {
     let catalog = try catalog()
-    var records: [CatalogRecord] = []
+    // A type is no dependency of a policy.
+    let near = catalog.type(object).map(catalog.naming) ?? catalog.naming(object)
+    var records = try records(of: near) { (stored, site) throws(SQLError) in
+      guard case .policy(let id) = site, let (tree, binder) = try read(stored, at: site) else { return stored }
+      // Those of earlier builds have plain names.
+      let whole = binder.writtenOut(tree)
+      let reader = ("policy", "a policy on table \(try table(id).name)", catalog.storedPath)
+      guard let (again, noted) = try read(StoredExpression(whole), at: site) else { return stored }
+      return StoredExpression(noted.writtenOut(again).changed(by: try change(reader, noted.meanings ?? Meanings())))
+    }
     // The function that makes ranges of a type has its name, and is no dependency.
     let maker = catalog.maker(of: object)
     for view in (maker == nil ? catalog.naming(object) : catalog.everything).queries
     where view.dependencies.contains(object) || maker.map({ view.text.contains($0) }) ?? false {
+      if let word, !word.contains("\""), !view.text.contains(word) { continue }
       // By places in the very text that is kept.
       let query = try ViewDescriptor.parse(view.text)
       let binder = try session.makeBinder(checksRights: false)
       binder.readStored(view.searchPath)
       binder.meanings = Meanings()
       _ = try binder.bind(query, parent: nil)
-      let changed = query.changed(by: try change(view, binder.meanings ?? Meanings()))
-      guard changed != query else { continue }
-      switch catalog.records[view.id] {
-      case .view(var copy):
-        (copy.query, copy.text) = (changed, changed.description)
-        records.append(.view(copy))
-      case .table(var copy):
-        copy.materialized?.query = changed
-        copy.materialized?.text = changed.description
-        records.append(.table(copy))
-      default: break
-      }
+      let changed = query.changed(
+        by: try change(("view", "view \(view.name)", view.searchPath), binder.meanings ?? Meanings()))
+      if changed != query, let record = catalog.record(ofView: view.id, with: changed) { records.append(record) }
     }
     return records
   }
 }
 
+extension CatalogSnapshot {
+  /// A view or a materialized one with another query.
+  func record(ofView id: ObjectID, with query: Syntax.Query) -> CatalogRecord? {
+    switch records[id] {
+    case .view(var copy):
+      (copy.query, copy.text) = (query, query.description)
+      return .view(copy)
+    case .table(var copy):
+      copy.materialized?.query = query
+      copy.materialized?.text = query.description
+      return .table(copy)
+    default: return nil
+    }
+  }
+}
+
+extension QueryChange {
+  /// Changes expressions; what a list shows keeps its name.
+  fileprivate init(keepingOutputs expression: @escaping (Syntax.Expression) -> Syntax.Expression) {
+    self.init(expression: expression)
+    target = Meanings.keepingName
+  }
+}
+
 extension Syntax.Expression {
+  /// `t`, `t.a` or `t.*` with another name for `t`, and without a schema.
+  fileprivate func callingItsRow(_ name: String) -> Syntax.Expression {
+    switch kind {
+    case .column(let parts): Syntax.Expression(.column([name] + parts.dropFirst().suffix(1)), position)
+    case .star: Syntax.Expression(.star([name]), position)
+    default: self
+    }
+  }
+
   /// The expression with new names in the constants that name relations: `'t'::regclass`, `nextval('s')`.
   func renamingRelations(_ change: (Syntax.QualifiedName) -> Syntax.QualifiedName) -> Syntax.Expression {
     func changed(_ constant: Syntax.Expression) -> Syntax.Expression {

@@ -116,31 +116,4 @@ extension DefinitionRunner {
     record.foreignKeys[place].initiallyDeferred = deferral.initiallyDeferred
     try put(.table(record))
   }
-
-  /// A column's new type must still be comparable with what the column refers to, and what refers to it.
-  func checkForeignKeys(
-    _ table: TableDescriptor, _ column: ColumnDescriptor, _ type: SQLType
-  ) throws(SQLError) {
-    func check(_ key: ForeignKey, _ own: SQLType, _ other: SQLType) throws(SQLError) {
-      guard KeyConditions.isCompatible(own.id, with: other.id) else {
-        throw SQLError(
-          .datatypeMismatch, "foreign key constraint \"\(key.name)\" cannot be implemented",
-          detail: "Key columns are of incompatible types: \(own.description) and \(other.description).")
-      }
-    }
-    let catalog = try catalog()
-    for key in table.foreignKeys {
-      guard let parent = catalog.tables[key.referencedTable] else { continue }
-      for (own, other) in zip(key.columns, key.referencedColumns) where own == column.number {
-        let isSelf = parent.id == table.id && other == column.number
-        try check(key, type, isSelf ? type : parent.column(other).type)
-      }
-    }
-    for reference in catalog.referencing[table.id] ?? [] where reference.table != table.id {
-      guard let child = catalog.tables[reference.table] else { continue }
-      for (own, other) in zip(reference.key.columns, reference.key.referencedColumns) where other == column.number {
-        try check(reference.key, child.column(own).type, type)
-      }
-    }
-  }
 }

@@ -189,7 +189,11 @@ extension DefinitionRunner {
       try rewrite(table, into: table.record, primary: nil)
       indexes.removeAll { $0.table == table.id }
     }
-    indexes.removeAll(where: \.isPrimary)
+    try rebuild(indexes.filter { !$0.isPrimary }, concurrently: reindex.concurrently)
+    return "REINDEX"
+  }
+
+  func rebuild(_ indexes: [IndexDescriptor], concurrently: Bool) throws(SQLError) {
     let renewed = try indexes.map { (index) throws(SQLError) in
       var fresh = try retyped(index, for: try self.table(index.table)).withTodaysKeys
       fresh.storage = try newID()
@@ -198,7 +202,7 @@ extension DefinitionRunner {
       }
       return fresh
     }
-    let isFilled = try reindex.concurrently ? fillConcurrently(renewed) : false
+    let isFilled = try concurrently ? fillConcurrently(renewed) : false
     for (index, fresh) in zip(indexes, renewed) {
       guard let table = try self.catalog().tables[index.table] else { continue }
       try lockForChange(table)
@@ -210,7 +214,17 @@ extension DefinitionRunner {
       if !isFilled { try fill(fresh, table.id) }
       try deleteAll(index.storage)
     }
-    return "REINDEX"
+  }
+
+  /// The index of a constraint that can be deferred takes equal keys: one that does not is filled, and thrown away.
+  ///
+  /// - Throws: unique_violation (23505).
+  func requireDistinct(_ indexes: [IndexDescriptor]) throws(SQLError) {
+    for var index in indexes where index.isUnique && !index.refusesDuplicates {
+      (index.deferrable, index.storage) = (false, try newID())
+      try GrowingIndexes([index], of: try table(index.table), self).fill()
+      try deleteAll(index.storage)
+    }
   }
 
   // MARK: Rewriting
@@ -237,7 +251,9 @@ extension DefinitionRunner {
     }
     let final = record
     let all = (newPrimary.map { [$0] } ?? []) + secondary
-    let target = TableDescriptor(final, indexes: all)
+    // NOT VALID says nothing of the rows that are there.
+    record.checks.removeAll { !$0.isValidated }
+    let target = TableDescriptor(record, indexes: all)
     // The rows are read through the old descriptor before the catalog changes.
     let writer = try TableWriter(target, try session.makeBinder(), sequences: session.database.sequences)
     writer.isBulk = true
@@ -260,5 +276,20 @@ extension DefinitionRunner {
     session.database.statistics.set(final.storage, statistics)
     try deleteAll(table.storage)
     for index in table.secondaryIndexes { try deleteAll(index.storage) }
+  }
+}
+
+extension IndexDescriptor {
+  /// Whether one of its expressions has a row as one value, which is another with each new column.
+  func readsWholeRows(of table: TableDescriptor) -> Bool {
+    var found = false
+    for stored in keys.map(\.expression) + [predicate] {
+      _ = stored?.tree.mapped { node in
+        if case .star = node.kind { found = true }
+        if case .column(let parts) = node.kind, table.column(named: parts.last ?? "") == nil { found = true }
+        return node
+      }
+    }
+    return found
   }
 }

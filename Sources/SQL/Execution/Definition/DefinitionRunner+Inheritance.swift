@@ -38,7 +38,13 @@ extension DefinitionRunner {
       }
       record.parents.append(parent.id)
       for column in parent.live { if try !merge(column, into: &record) { open.insert(column.name) } }
-      for check in parent.checks where !check.noInherit && !record.checks.contains(where: { $0.name == check.name }) {
+      for check in parent.checks where !check.noInherit {
+        if let known = record.checks.first(where: { $0.name == check.name }) {
+          if known.expression == check.expression { continue }
+          throw SQLError(
+            .duplicateObject,
+            "check constraint name \"\(check.name)\" appears multiple times but with different expressions")
+        }
         var copy = check
         copy.id = try newID()
         copy.isInherited = true
@@ -175,7 +181,17 @@ extension DefinitionRunner {
         throw mismatch(
           "child table \"\(table.name)\" has different definition for check constraint \"\(check.name)\"")
       }
+      try require(own, toSayAllOf: check, on: "child table \"\(table.name)\"")
     }
+  }
+
+  /// A child's own check stands for its parent's only if it holds for as many rows.
+  private func require(_ own: CheckConstraint, toSayAllOf check: CheckConstraint, on table: String) throws(SQLError) {
+    guard own.noInherit || check.isValidated && !own.isValidated else { return }
+    throw SQLError(
+      .invalidObjectDefinition,
+      "constraint \"\(check.name)\" conflicts with \(own.noInherit ? "non-inherited" : "NOT VALID") constraint on \(table)"
+    )
   }
 
   /// Gives a partition the constraints, indexes and row triggers of the table that it belongs to.
@@ -206,6 +222,7 @@ extension DefinitionRunner {
       guard table.checks[place].expression == check.expression else {
         throw SQLError(.duplicateObject, "constraint \"\(check.name)\" for relation \"\(table.name)\" already exists")
       }
+      try require(table.checks[place], toSayAllOf: check, on: "relation \"\(table.name)\"")
       if table.isPartition {
         var record = table.record
         record.checks[place].isInherited = true
@@ -262,6 +279,7 @@ extension DefinitionRunner {
     copy.constraint = index.constraint == nil ? nil : try newID()
     copy.parent = index.id
     if index.isPrimary { try makePrimary(copy, table, isNew: isNew) } else { try build(copy, on: table, isNew: isNew) }
+    if !isNew { try requireDistinct([copy]) }
   }
 
   func inherit(
@@ -510,6 +528,6 @@ extension ForeignKey {
   func stands(for key: ForeignKey) -> Bool {
     columns == key.columns && referencedTable == key.referencedTable && referencedColumns == key.referencedColumns
       && matchFull == key.matchFull && onDelete == key.onDelete && onUpdate == key.onUpdate
-      && deferrable == key.deferrable && initiallyDeferred == key.initiallyDeferred
+      && deferrable == key.deferrable && initiallyDeferred == key.initiallyDeferred && (isValidated || !key.isValidated)
   }
 }

@@ -65,6 +65,7 @@ extension DefinitionRunner {
           .invalidObjectDefinition, "infinite recursion detected in rules for relation \"\(old.name)\"",
           detail: "The new query of view \(old.name) reads the view itself.")
       }
+      for column in columns.dropFirst(old.columns.count) { try makeWay(for: column.name, in: old.id) }
       id = old.id
       owner = old.owner
       replaced = old
@@ -95,7 +96,8 @@ extension DefinitionRunner {
     if let replaced {
       // Its rows may be values elsewhere.
       try reshape(
-        try self.catalog().rowType(of: final), sources: columns.indices.map { $0 < replaced.columns.count ? $0 : nil })
+        try self.catalog().rowType(of: final), sources: columns.indices.map { $0 < replaced.columns.count ? $0 : nil },
+        of: replaced.columns.count)
     }
     return "CREATE VIEW"
   }

@@ -133,7 +133,7 @@ extension DefinitionRunner {
     // Policies of what it reads say nothing here.
     binder.rights = nil
     _ = try binder.policyCondition(tree, table, at: binder.newSlots(table.columns.map(\.type)))
-    return binder.stored(tree)
+    return binder.stored(binder.writtenOut(tree))
   }
 
   /// The other relations that the policy's subqueries read, and the functions that it calls.

@@ -65,20 +65,10 @@ extension DefinitionRunner {
     return tag
   }
 
-  /// A policy's subquery keeps the names with which it was written.
-  private func refusePolicies(using relation: Relation) throws(SQLError) {
-    guard let (table, policy) = try policies(using: relation.id).first else { return }
-    throw SQLError(
-      .featureNotSupported, "cannot rename a relation that a policy reads",
-      detail: "policy \(policy.name) on table \(table.name) depends on \(relation.kindName.1) \(relation.name)",
-      hint: "Drop the policy, rename, and create the policy again.")
-  }
-
   private func rename_(_ relation: Relation, _ new: String) throws(SQLError) {
     if try catalog().relation(new, in: relation.schema) != nil {
       throw SQLError(.duplicateTable, "relation \"\(new)\" already exists")
     }
-    try refusePolicies(using: relation)
     try rewriteUses(ofRows: relation) { (name: inout Syntax.QualifiedName) in
       name = Syntax.QualifiedName(name.parts.dropLast() + [new], position: name.position)
     }
@@ -91,6 +81,7 @@ extension DefinitionRunner {
       var record = table.record
       record.name = new
       try put(.table(record))
+      try rewriteOwnRows(of: table, as: new)
     case .view(var view):
       view.name = new
       try put(.view(view))
@@ -125,55 +116,16 @@ extension DefinitionRunner {
     guard table.column(named: new) == nil else {
       throw SQLError(.duplicateColumn, "column \"\(new)\" of relation \"\(table.name)\" already exists")
     }
-    // Its own policies follow, unless a subquery in them may mean something else by the name.
-    let readers = try policies(reading: column, of: table)
-    if let (other, policy) = readers.first(where: { $0.table.id != table.id || !$0.policy.dependencies.isEmpty }) {
-      throw SQLError(
-        .featureNotSupported, "cannot rename a column that a policy's subquery reads",
-        detail: "policy \(policy.name) on table \(other.name) depends on column \(column.name) of table \(table.name)",
-        hint: "Drop the policy, rename, and create the policy again.")
-    }
-    let views = try views(
+    try makeWay(for: new, in: table.id)
+    let readers = try readers(
       following: Meanings.Column(relation: table.id, number: column.number), called: column.name, to: new)
-    var record = table.record
-    record.columns[column.place].name = new
-    for index in record.checks.indices {
-      record.checks[index].expression = record.checks[index].expression.renaming(name.text, new)
-    }
-    for place in record.columns.indices {
-      record.columns[place].generated = record.columns[place].generated?.renaming(name.text, new)
-    }
-    var indexes: [IndexDescriptor] = []
-    for index in table.indexes {
-      var copy = index
-      for position in copy.keys.indices {
-        copy.keys[position].expression = copy.keys[position].expression?.renaming(name.text, new)
-      }
-      copy.predicate = copy.predicate?.renaming(name.text, new)
-      if copy != index { indexes.append(copy) }
-    }
-    var triggers: [TriggerDescriptor] = []
-    for trigger in try catalog().triggers[table.id] ?? [] where trigger.condition != nil {
-      var copy = trigger
-      copy.condition = trigger.condition?.renaming(name.text, new)
-      if copy != trigger { triggers.append(copy) }
-    }
-    let final = record
-    let changed = indexes
-    let renamed = triggers
-    let security = try catalog().rowSecurity[table.id]?.mapped { $0.renaming(name.text, new) }
-    let publications = try catalog().naming(table.id).publications.compactMap {
-      $0.renaming(name.text, of: table.id, to: new)
-    }
     try changingRows(of: table) { () throws(SQLError) in
-      try self.apply { changes in
-        if let security { changes.put(.rowSecurity(security)) }
-        for publication in publications { changes.put(.publication(publication)) }
-        for view in views { changes.put(view) }
-        for trigger in renamed { changes.put(.trigger(trigger)) }
-        changes.put(.table(final))
-        for index in changed { changes.put(.index(index)) }
+      try self.put(readers)
+      try self.rewriteExpressions(of: self.catalog().naming(table.id)) { stored, site in
+        site.table == table.id && site != .policy(table: table.id)
+          ? StoredExpression(stored.tree.renaming(name.text, new)) : stored
       }
+      try self.change(name, try self.table(table.id)) { $0.name = new }
     }
     try forChildren(of: table) { (child) throws(SQLError) in
       // A child of two of the tables has the new name already.
@@ -188,7 +140,8 @@ extension DefinitionRunner {
     guard !view.columns.contains(where: { $0.name == new }) else {
       throw SQLError(.duplicateColumn, "column \"\(new)\" of relation \"\(view.name)\" already exists")
     }
-    let readers = try views(
+    try makeWay(for: new, in: view.id)
+    let readers = try readers(
       following: Meanings.Column(relation: view.id, number: index + 1), called: name.text, to: new)
     var renamed = view
     renamed.columns[index].name = new
@@ -257,7 +210,6 @@ extension DefinitionRunner {
     if try catalog().relation(relation.name, in: schema.id) != nil {
       throw SQLError(.duplicateTable, "relation \"\(relation.name)\" already exists in schema \"\(schema.name)\"")
     }
-    try refusePolicies(using: relation)
     try rewriteUses(ofRows: relation) { (name: inout Syntax.QualifiedName) in
       name = Syntax.QualifiedName([schema.name, relation.name], position: name.position)
     }
@@ -289,11 +241,6 @@ extension DefinitionRunner {
     }
     return tag
   }
-}
-
-extension StoredExpression {
-  /// The expression with a column's new name.
-  func renaming(_ old: String, _ new: String) -> StoredExpression { StoredExpression(tree.renaming(old, new)) }
 }
 
 extension Syntax.Expression {

@@ -6,9 +6,20 @@ internal import Values
 extension DefinitionRunner {
   /// Columns get their types together: USING reads the row as it was before all of them.
   func retype(_ actions: [Syntax.AlterAction], _ id: ObjectID, isOnly: Bool) throws(SQLError) {
-    guard retyped.insert(id).inserted, let known = try catalog().tables[id] else { return }
+    var rewritten: [ObjectID: Set<Int>] = [:]
+    try retype(actions, id, isOnly: isOnly, &rewritten)
+    try validateKeys(over: rewritten)
+  }
+
+  /// - Parameter rewritten: the tables that have had their turn, with the columns whose values were written again.
+  private func retype(
+    _ actions: [Syntax.AlterAction], _ id: ObjectID, isOnly: Bool, _ rewritten: inout [ObjectID: Set<Int>]
+  ) throws(SQLError) {
+    guard rewritten[id] == nil, let known = try catalog().tables[id] else { return }
     if !isOnly {
-      try forChildren(of: known) { (child) throws(SQLError) in try self.retype(actions, child.id, isOnly: false) }
+      try forChildren(of: known) { (child) throws(SQLError) in
+        try self.retype(actions, child.id, isOnly: false, &rewritten)
+      }
     }
     guard let table = try catalog().tables[id] else { return }
     let binder = try session.makeBinder()
@@ -31,7 +42,7 @@ extension DefinitionRunner {
           isWidening: value.isPlainCast(of: column) && type.widens(column.type),
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
-    try write(changes, table)
+    rewritten[id] = try write(changes, table)
     try recollate(actions, id)
   }
 
@@ -104,8 +115,9 @@ extension DefinitionRunner {
     return try binder.resolver.coerce(.column(column.place, column.type), to: type, .assignment)
   }
 
-  private func write(_ changes: [Retyping], _ table: TableDescriptor) throws(SQLError) {
-    guard !changes.isEmpty else { return }
+  /// - Returns: the columns that may have other values now.
+  private func write(_ changes: [Retyping], _ table: TableDescriptor) throws(SQLError) -> Set<Int> {
+    guard !changes.isEmpty else { return [] }
     var record = table.record
     for change in changes {
       record.columns[change.column.place].type = change.type
@@ -113,7 +125,7 @@ extension DefinitionRunner {
     }
     let shape = TableDescriptor(record, indexes: [])
     let indexes = try table.indexes.map { (index) throws(SQLError) in try retyped(index, for: shape) }
-    for change in changes { try checkForeignKeys(table, change.column, change.type) }
+    try checkExpressions(over: shape)
     // What is computed of a column may go by its type.
     let staysInPlace =
       changes.allSatisfy(\.isWidening)
@@ -123,8 +135,8 @@ extension DefinitionRunner {
       }
     if staysInPlace {
       try lockForChange(table)
-      let records = [CatalogRecord.table(record)] + indexes.map { .index($0) }
-      return try apply { changes in for record in records { changes.put(record) } }
+      try put([.table(record)] + indexes.map { .index($0) })
+      return []
     }
     for change in changes { record.columns[change.column.place].missing = .null }
     // The rows as they are stored, with the indexes as they will be.
@@ -132,30 +144,48 @@ extension DefinitionRunner {
     try rewrite(source, into: record, primary: nil) { (old, new, context) throws(SQLError) in
       for change in changes { new[change.column.place] = try change.value.value(old.frame, &context) }
     }
-    try validateKeys(over: Set(changes.map(\.column.number)), of: table.id)
+    try requireDistinct(try self.table(table.id).indexes)
     for change in changes where change.column.identity != nil {
       try retypeIdentity(change.name, table, to: change.type)
     }
+    return Set(changes.map(\.column.number) + table.live.filter { $0.generated != nil }.map(\.number))
   }
 
-  /// USING may have given other values to columns that refer, or are referred to.
-  private func validateKeys(over columns: Set<Int>, of id: ObjectID) throws(SQLError) {
-    let catalog = try catalog()
-    guard let table = catalog.tables[id], !table.isPartitioned else { return }
-    for key in table.foreignKeys where key.isValidated && !columns.isDisjoint(with: key.columns) {
-      // Its other partitions may still have the old type.
-      guard let parent = catalog.tables[key.referencedTable], !parent.isPartitioned || !table.isPartition else {
-        continue
+  /// What reads the table's rows must take the new types, and what is stored must still be the same for every session:
+  /// the date of a timestamp is, that of a timestamptz is not.
+  private func checkExpressions(over shape: TableDescriptor) throws(SQLError) {
+    let binder = try session.makeBinder(checksRights: false)
+    try forEachExpression(of: catalog().naming(shape.id)) { (stored, site) throws(SQLError) in
+      guard site.table == shape.id, let old = try? binder.bind(stored: stored.tree, at: site) else { return }
+      guard try binder.bind(stored: stored.tree, at: site, over: shape) != old, old == .immutable else { return }
+      let detail = "With the new type, \(stored.text) is not the same for every session."
+      switch site {
+      case .key:
+        throw SQLError(
+          .invalidObjectDefinition, "functions in index expression must be marked IMMUTABLE", detail: detail)
+      case .generated:
+        throw SQLError(.invalidObjectDefinition, "generation expression is not immutable", detail: detail)
+      default: break
       }
-      try validate(key, table, parent)
     }
-    for reference in catalog.references(to: table)
-    where reference.key.referencedTable == id && reference.key.isValidated {
-      guard !columns.isDisjoint(with: reference.key.referencedColumns), let child = catalog.tables[reference.table],
-        !child.isPartitioned
-      else { continue }
+  }
+
+  /// Columns that refer, or are referred to, may have other values. When all partitions have their new types.
+  private func validateKeys(over rewritten: [ObjectID: Set<Int>]) throws(SQLError) {
+    let catalog = try catalog()
+    var keys: [ObjectID: (key: ForeignKey, table: ObjectID)] = [:]
+    for (id, columns) in rewritten {
+      for key in try table(id).foreignKeys where !columns.isDisjoint(with: key.columns) { keys[key.id] = (key, id) }
+      for reference in catalog.referencing[id] ?? [] where !columns.isDisjoint(with: reference.key.referencedColumns) {
+        keys[reference.key.id] = (reference.key, reference.table)
+      }
+    }
+    for (key, id) in keys.values.sorted(by: { $0.key.id < $1.key.id }) {
+      let (child, parent) = (try table(id), try table(key.referencedTable))
+      try checkTypes(key, child, parent)
+      guard key.isValidated, !child.isPartitioned else { continue }
       try lockForChange(child)
-      try validate(reference.key, child, table)
+      try validate(key, child, parent)
     }
   }
 
@@ -187,7 +217,9 @@ extension DefinitionRunner {
         "default for column \"\(column.name)\" cannot be cast automatically to type \(type.description)")
     }
     let changes = isLiteral && (source.info.category != .string || type.id.info.category != .string)
-    return changes ? try StoredExpression(text: "(\(stored.text))::\(column.type.description)") : stored
+    // It keeps the digits that the old column had no room for.
+    let old = [.numeric, .time, .timetz, .timestamp, .timestamptz].contains(source) ? SQLType(source) : column.type
+    return changes ? try StoredExpression(text: "(\(stored.text))::\(old.description)") : stored
   }
 
   /// The index with the types that its columns and expressions have in `table`.

@@ -6,58 +6,102 @@ internal import Values
 extension DefinitionRunner {
   /// Puts what `renamed` makes of them in the place of the objects' stored expressions, but for those of one type.
   func rewriteExpressions(
-    of objects: CatalogSelection, besides type: ObjectID? = nil, _ renamed: (StoredExpression) -> StoredExpression
+    of objects: CatalogSelection, besides type: ObjectID? = nil,
+    _ renamed: (StoredExpression, ExpressionSite) throws(SQLError) -> StoredExpression
   ) throws(SQLError) {
+    try put(try records(of: objects, changedBy: renamed).filter { $0.id != type })
+  }
+
+  func put(_ records: [CatalogRecord]) throws(SQLError) {
+    try apply { changes in for record in records { changes.put(record) } }
+  }
+
+  func forEachExpression(
+    of objects: CatalogSelection, _ body: (StoredExpression, ExpressionSite) throws(SQLError) -> Void
+  ) throws(SQLError) {
+    _ = try records(of: objects) { (expression, site) throws(SQLError) in
+      try body(expression, site)
+      return expression
+    }
+  }
+
+  /// The records in which `change` makes another of an expression.
+  func records(
+    of objects: CatalogSelection,
+    changedBy change: (StoredExpression, ExpressionSite) throws(SQLError) -> StoredExpression
+  ) throws(SQLError) -> [CatalogRecord] {
     var records: [CatalogRecord] = []
+    var isChanged = false
+    func visit(_ expression: inout StoredExpression, _ site: ExpressionSite) throws(SQLError) {
+      let changed = try change(expression, site)
+      if changed.tree != expression.tree { (expression, isChanged) = (changed, true) }
+    }
+    func visit(_ expression: inout StoredExpression?, _ site: ExpressionSite) throws(SQLError) {
+      guard var some = expression else { return }
+      try visit(&some, site)
+      expression = some
+    }
+    func keep(_ record: CatalogRecord) {
+      if isChanged { records.append(record) }
+      isChanged = false
+    }
     for table in objects.tables {
-      let old = table.record
-      var record = old
-      for place in record.columns.indices {
-        record.columns[place].defaultValue = record.columns[place].defaultValue.map(renamed)
-        record.columns[place].generated = record.columns[place].generated.map(renamed)
+      var record = table.record
+      for column in table.live {
+        try visit(&record.columns[column.place].defaultValue, .value(column.type))
+        try visit(&record.columns[column.place].generated, .generated(column.type, table: table.id))
       }
-      for place in record.checks.indices { record.checks[place].expression = renamed(record.checks[place].expression) }
-      if record != old { records.append(.table(record)) }
-      for index in table.indexes {
-        var copy = index
-        for place in copy.keys.indices { copy.keys[place].expression = copy.keys[place].expression.map(renamed) }
-        copy.predicate = copy.predicate.map(renamed)
-        if copy != index { records.append(.index(copy)) }
+      for place in record.checks.indices { try visit(&record.checks[place].expression, .condition(table: table.id)) }
+      var parts = record.partitionKey?.parts ?? []
+      for place in parts.indices { try visit(&parts[place].expression, .key(table: table.id)) }
+      record.partitionKey?.parts = parts
+      keep(.table(record))
+      for var index in table.indexes {
+        for place in index.keys.indices { try visit(&index.keys[place].expression, .key(table: table.id)) }
+        try visit(&index.predicate, .key(table: table.id))
+        keep(.index(index))
       }
     }
-    for trigger in objects.triggers {
-      var copy = trigger
-      copy.condition = copy.condition.map(renamed)
-      if copy != trigger { records.append(.trigger(copy)) }
+    for var trigger in objects.triggers {
+      try visit(&trigger.condition, .trigger(table: trigger.table))
+      keep(.trigger(trigger))
     }
-    for security in objects.rowSecurity {
-      let copy = security.mapped(renamed)
-      if copy != security { records.append(.rowSecurity(copy)) }
-    }
-    for routine in objects.routines {
-      var copy = routine
-      for place in copy.parameters.indices {
-        copy.parameters[place].defaultValue = copy.parameters[place].defaultValue.map(renamed)
+    for var security in objects.rowSecurity {
+      for place in security.policies.indices {
+        try visit(&security.policies[place].condition, .policy(table: security.table))
+        try visit(&security.policies[place].check, .policy(table: security.table))
       }
-      if copy != routine { records.append(.routine(copy)) }
+      keep(.rowSecurity(security))
     }
-    for other in objects.types where other.id != type {
-      guard var domain = other.domain else { continue }
-      domain.defaultValue = domain.defaultValue.map(renamed)
-      for place in domain.checks.indices { domain.checks[place].expression = renamed(domain.checks[place].expression) }
-      var copy = other
-      copy.definition = .domain(domain)
-      if copy != other { records.append(.type(copy)) }
+    for var publication in objects.publications {
+      for (place, member) in publication.members.enumerated() where try catalog().tables[member.table] != nil {
+        try visit(&publication.members[place].condition, .condition(table: member.table))
+      }
+      keep(.publication(publication))
     }
-    let changed = records
-    try apply { changes in for record in changed { changes.put(record) } }
+    for var routine in objects.routines {
+      for (place, parameter) in routine.parameters.enumerated() {
+        try visit(&routine.parameters[place].defaultValue, .value(parameter.type))
+      }
+      keep(.routine(routine))
+    }
+    for var type in objects.types {
+      guard var domain = type.domain else { continue }
+      try visit(&domain.defaultValue, .value(domain.base))
+      for place in domain.checks.indices {
+        try visit(&domain.checks[place].expression, .domainCheck(base: domain.base))
+      }
+      type.definition = .domain(domain)
+      keep(.type(type))
+    }
+    return records
   }
 
   /// Gives a schema's new name to all expressions and queries that name it. Functions keep their bodies, as in PostgreSQL.
   func rewriteSchema(_ old: String, to new: String) throws(SQLError) {
     let change = QueryChange(renaming: old, to: new)
     let word = SQLWriter.quoted(old)
-    try rewriteExpressions(of: catalog().everything) { expression in
+    try rewriteExpressions(of: catalog().everything) { expression, _ in
       expression.text.contains(word) ? StoredExpression(expression.tree.changed(by: change)) : expression
     }
     let catalog = try catalog()
@@ -79,8 +123,7 @@ extension DefinitionRunner {
       record.materialized = materialized
       if record != table.record { records.append(.table(record)) }
     }
-    let changed = records
-    try apply { changes in for record in changed { changes.put(record) } }
+    try put(records)
   }
 }
 

@@ -137,6 +137,9 @@ extension DefinitionRunner {
       try checkLabel(new)
       guard !labels.contains(where: { $0.name == new }) else { throw duplicate(new) }
       labels[place].name = new
+      type.definition = .enumeration(labels)
+      try put(type, renamingLabel: old)
+      return "ALTER TYPE"
     default: throw SQLError(.wrongObjectType, "\(shown(type)) is not a domain")
     }
     type.definition = .enumeration(labels)
@@ -192,7 +195,7 @@ extension DefinitionRunner {
   func rewriteUses(
     ofRows relation: Relation, _ change: @escaping (inout Syntax.QualifiedName) -> Void
   ) throws(SQLError) {
-    try rewriteViews(naming: relation.id, called: relation.name, change)
+    try rewriteReaders(naming: relation.id, called: relation.name, change)
     let catalog = try catalog()
     guard let type = TypeDescriptor(rows: catalog.rowType(of: relation.id).id, catalog.records) else { return }
     try rewriteUses(of: type, change)
@@ -202,9 +205,9 @@ extension DefinitionRunner {
   private func rewriteUses(
     of type: TypeDescriptor, _ change: @escaping (inout Syntax.QualifiedName) -> Void
   ) throws(SQLError) {
-    try rewriteViews(naming: type.id, called: type.name, change)
+    try rewriteReaders(naming: type.id, called: type.name, change)
     let maker = try catalog().maker(of: type.id)
-    try rewriteExpressions(of: catalog().naming(type), besides: type.id) { expression in
+    try rewriteExpressions(of: catalog().naming(type), besides: type.id) { expression, _ in
       guard expression.names(type) else { return expression }
       return StoredExpression(
         expression.tree.mapped { node in

@@ -19,8 +19,6 @@ final class DefinitionRunner {
   let text: String
   /// Above 0 while a definition goes on to the children of the table that it names.
   var inheritanceDepth = 0
-  /// Tables whose column ALTER TYPE has changed: a table may have it from several parents.
-  var retyped: Set<ObjectID> = []
   /// What runs the query of the table or the view that is made, where EXPLAIN tells of its work.
   var explained: StatementRunner?
   /// The statement, with the values of its parameters or its function's variables: the query of CREATE TABLE AS reads them.

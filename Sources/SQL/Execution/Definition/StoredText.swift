@@ -13,6 +13,16 @@ struct StoredText {
   var bind: (Binder) throws(SQLError) -> Void
 }
 
+extension StoredText {
+  fileprivate init(
+    _ value: StoredExpression, at site: ExpressionSite, _ name: String, _ object: ObjectID, _ removal: Removal
+  ) {
+    self.init(name: name, text: value.text, object: object, removal: removal) { (binder) throws(SQLError) in
+      try binder.bind(stored: value.tree, at: site)
+    }
+  }
+}
+
 extension DefinitionRunner {
   /// Those of some objects or of all, but for the bodies of functions.
   func storedTexts(of some: CatalogSelection? = nil) throws(SQLError) -> [StoredText] {
@@ -33,11 +43,7 @@ extension DefinitionRunner {
     for trigger in objects.triggers {
       guard let condition = trigger.condition, let owner = catalog.owner(of: trigger) else { continue }
       let name = "trigger \(trigger.name) on table \(owner.name)"
-      texts.append(
-        StoredText(name: name, text: condition.text, object: trigger.function, removal: .trigger(trigger)) {
-          (binder) throws(SQLError) in
-          _ = try binder.triggerCondition(condition.tree, owner)
-        })
+      texts.append(StoredText(condition, at: .trigger(table: owner.id), name, trigger.function, .trigger(trigger)))
     }
     for security in objects.rowSecurity {
       guard let table = catalog.tables[security.table] else { continue }
@@ -46,35 +52,24 @@ extension DefinitionRunner {
     for routine in objects.routines where !routine.isSign {
       for parameter in routine.inputs {
         guard let value = parameter.defaultValue else { continue }
-        texts.append(Self.value(value, "function \(routine.signature)", routine.id, .routine(routine.id)))
+        texts.append(
+          StoredText(
+            value, at: .value(parameter.type), "function \(routine.signature)", routine.id, .routine(routine.id)))
       }
     }
     return texts
   }
 
-  /// An expression that reads no row.
-  private static func value(
-    _ value: StoredExpression, _ name: String, _ object: ObjectID, _ removal: Removal
-  ) -> StoredText {
-    StoredText(name: name, text: value.text, object: object, removal: removal) { (binder) throws(SQLError) in
-      _ = try binder.storedExpression { () throws(SQLError) in
-        try binder.bind(value.tree, Scope(parent: nil), .defaultValue)
-      }
-    }
-  }
-
   private func texts(of table: TableDescriptor) -> [StoredText] {
     func overRow(_ value: StoredExpression, _ name: String, _ removal: Removal) -> StoredText {
-      StoredText(name: name, text: value.text, object: table.id, removal: removal) { (binder) throws(SQLError) in
-        _ = try binder.rowValue(value.tree, table, .check)
-      }
+      StoredText(value, at: .condition(table: table.id), name, table.id, removal)
     }
     var texts: [StoredText] = []
     for column in table.live {
       let name = "column \(column.name) of table \(table.name)"
       if let value = column.defaultValue {
         let removal = Removal.defaultValue(column.place, of: table.id)
-        texts.append(Self.value(value, "default value for \(name)", table.id, removal))
+        texts.append(StoredText(value, at: .value(column.type), "default value for \(name)", table.id, removal))
       }
       if let generated = column.generated {
         texts.append(overRow(generated, name, .column(column.name, of: table.id)))
@@ -98,11 +93,7 @@ extension DefinitionRunner {
   private func texts(of policy: RowSecurity.Policy, _ table: TableDescriptor) -> [StoredText] {
     [policy.condition, policy.check].compactMap(\.self).map { part in
       let name = "policy \(policy.name) on table \(table.name)"
-      return StoredText(name: name, text: part.text, object: table.id, removal: .policy(policy, of: table.id)) {
-        (binder) throws(SQLError) in
-        binder.readStored(binder.catalog.storedPath)
-        _ = try binder.policyCondition(part.tree, table, at: binder.newSlots(table.columns.map(\.type)))
-      }
+      return StoredText(part, at: .policy(table: table.id), name, table.id, .policy(policy, of: table.id))
     }
   }
 
@@ -110,16 +101,13 @@ extension DefinitionRunner {
     guard let domain = type.domain else { return [] }
     var texts: [StoredText] = []
     if let value = domain.defaultValue {
-      texts.append(Self.value(value, "type \(shown(type))", type.id, .domainDefault(of: type.id)))
+      texts.append(
+        StoredText(value, at: .value(domain.base), "type \(shown(type))", type.id, .domainDefault(of: type.id)))
     }
     for check in domain.checks {
+      let removal = Removal.domainCheck(check.id, of: type.id)
       texts.append(
-        StoredText(
-          name: "constraint \(check.name)", text: check.expression.text, object: type.id,
-          removal: .domainCheck(check.id, of: type.id)
-        ) { (binder) throws(SQLError) in
-          _ = try binder.domainCondition(check.expression.tree, domain.base)
-        })
+        StoredText(check.expression, at: .domainCheck(base: domain.base), "constraint \(check.name)", type.id, removal))
     }
     return texts
   }
