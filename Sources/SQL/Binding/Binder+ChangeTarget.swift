@@ -30,6 +30,8 @@ struct ChangeTarget {
   var layers: [Layer]
   /// The named relation's row as an item of the scope.
   var item: RangeItem
+  /// Whether the innermost view says ONLY; nil without views, where the statement does.
+  var isOnly: Bool?
   /// What the views show: their conditions, the innermost first.
   var conditions: [TypedExpression] = []
   /// How many of them lie within a view with `security_barrier`, for each of those.
@@ -154,6 +156,7 @@ extension Binder {
       let name = simple.source.alias?.name ?? relation.name
       let shown = simple.source.alias == nil ? catalog.schema(relation.schema)?.name : nil
       var target = try below(relation, event, name, shown, slots, reads: reads, cascades: isCascaded)
+      target.isOnly = target.isOnly ?? simple.source.relation.only
       let row = target.item.row
       target.item = try item(name, shown, target.item.columns, simple.source.alias)
       target.item.row = row

@@ -142,6 +142,7 @@ extension Binder {
       note(column)
       if meanings != nil, position != 0 {
         meanings?.columns[position] = column.meant
+        meanings?.sources.merge([position: column.source]) { first, _ in first }
         if parts.count == 1 { meanings?.aliases[position] = alias(of: column, scope) }
       }
       var expression = column.expression

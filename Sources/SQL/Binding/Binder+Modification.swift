@@ -63,7 +63,7 @@ extension Binder {
       keySlot: target.key, removerSlot: remover, source: source,
       returning: try targets(insert.returning, names, .returning), checks: target.checks,
       policies: try insertTests(
-        target, reads: !insert.returning.isEmpty || insert.onConflict?.target != nil,
+        target, reads: insert.returning.mayReadColumns || insert.onConflict?.target != nil,
         updates: bound.conflict?.update != nil),
       isTriggered: target.triggered != nil)
   }
@@ -334,7 +334,13 @@ extension Binder {
     var columns: Set<Int> = []
     var expressions: Set<Syntax.Expression> = []
     for element in elements {
-      switch element.key {
+      var key = element.key
+      if case .expression(let inner) = key, case .column(let parts) = inner.kind, let name = parts.last,
+        target.columns.contains(where: { $0.name == name })
+      {
+        key = .column(name)
+      }
+      switch key {
       case .column(let name):
         guard let column = target.columns.first(where: { $0.name == name }) else {
           throw SQLError(.undefinedColumn, "column \"\(name)\" does not exist", position: place(element.position))
@@ -406,6 +412,7 @@ extension Binder {
       let base = before.map { result[$0].value } ?? .column(table.base + column.place, column.type)
       let changed = try put(value, at: target, in: base, column, scope, .update)
       if let before { result.remove(at: before) }
+      if column.generated != nil { _ = try assign(changed, column, nil, isInsert: false) }
       try set(column, changed, at: target.position)
     }
     func set(_ column: ColumnDescriptor, _ value: TypedExpression, at position: Int) throws(SQLError) {
@@ -484,7 +491,7 @@ extension Binder {
   private func delete(_ delete: Syntax.Delete, _ parent: Scope?) throws(SQLError) -> BoundModification {
     let target = try changeTarget(delete.table.name, .delete, alias: delete.alias, reads: true)
     use(target) { use, _ in use.required.insert(.delete) }
-    let reads = target.isView || delete.condition?.mayReadColumns == true || !delete.returning.isEmpty
+    let reads = target.isView || delete.condition?.mayReadColumns == true || delete.returning.mayReadColumns
     return try changed(
       target, isOnly: delete.table.only, delete.with, delete.using, delete.condition, parent,
       guards: try visible(target, .delete, reads: reads),
@@ -507,7 +514,8 @@ extension Binder {
       plan = try triggeredRows(target, view)
     } else {
       plan = .scan(
-        TableScan(table: table, base: base, alias: name, keySlot: target.key, isOnly: isOnly, guards: guards))
+        TableScan(
+          table: table, base: base, alias: name, keySlot: target.key, isOnly: target.isOnly ?? isOnly, guards: guards))
     }
     for (index, condition) in target.conditions.enumerated() {
       plan = .filter(plan, condition)
@@ -554,7 +562,8 @@ extension Binder {
   func rowScope(_ table: TableDescriptor, _ clause: Clause) -> Scope {
     let scope = Scope(parent: nil)
     let columns = table.live.map {
-      ScopeColumn(name: $0.name, expression: .column($0.place, $0.type), table: table.id, number: $0.number)
+      ScopeColumn(
+        name: $0.name, expression: .column($0.place, $0.type), table: table.id, number: $0.number, isPlain: true)
     }
     meanings?.isOverOneRow = true
     // A check may ask in which table it stands.

@@ -63,7 +63,7 @@ extension Binder {
     let columns = table.live.map {
       ScopeColumn(
         name: $0.name, expression: .column(base + $0.place, $0.type), table: isCounted ? table.id : nil,
-        number: isCounted ? $0.number : nil)
+        number: isCounted ? $0.number : nil, isPlain: true)
     }
     let scope = Scope(parent: nil)
     let schema = catalog.schema(table.schema)?.name
@@ -78,11 +78,13 @@ extension Binder {
     _ stored: StoredExpression, _ guarded: RowGuard, at base: FrameSlot
   ) throws(SQLError) -> TypedExpression {
     try StackGuard.check()
-    guard expanding.insert(guarded.table.id).inserted else {
+    // One that reads no table ends the recursion: a policy for writing may look at its table through one for reading.
+    let readsTables = stored.tree.hasSubqueries
+    guard !readsTables || expanding.insert(guarded.table.id).inserted else {
       throw SQLError(
         .invalidObjectDefinition, "infinite recursion detected in policy for relation \"\(guarded.table.name)\"")
     }
-    defer { expanding.remove(guarded.table.id) }
+    defer { if readsTables { expanding.remove(guarded.table.id) } }
     let outer = (searchPath, isStored, meanings, routinesUsed)
     let (outerRights, outerVariables) = (rights, variables)
     readStored(catalog.storedPath)
@@ -207,7 +209,7 @@ extension Binder {
 extension Syntax.Update {
   /// Whether the rows are read, and not only found and overwritten.
   var mayReadColumns: Bool {
-    !returning.isEmpty || condition?.mayReadColumns == true
+    returning.mayReadColumns || condition?.mayReadColumns == true
       || assignments.contains { assignment in
         switch assignment {
         case .single(let target, let value): !target.path.isEmpty || value.mayReadColumns
@@ -217,7 +219,24 @@ extension Syntax.Update {
   }
 }
 
+extension [Syntax.Target] {
+  var mayReadColumns: Bool { contains(where: \.expression.mayReadColumns) }
+}
+
 extension Syntax.Expression {
+  fileprivate var hasSubqueries: Bool {
+    var found = false
+    _ = mapped { node in
+      switch node.kind {
+      case .subquery, .exists, .inQuery, .arrayQuery: found = true
+      case .quantified(let quantified): if case .query = quantified.source { found = true }
+      default: break
+      }
+      return node
+    }
+    return found
+  }
+
   /// Whether a column may be read: what a subquery does is not looked at.
   var mayReadColumns: Bool {
     var found = false

@@ -50,7 +50,7 @@ package final class Binder {
   var uses = RelationUses()
   /// What `row_security` says: whether policies apply, or are an error.
   var appliesPolicies = true
-  /// Whether the query of a view is being defined: policies hold where it is used.
+  /// Whether the query of a view or a policy is being defined: policies hold where it is used.
   var definesView = false
   /// Whether columns that are GENERATED ALWAYS AS IDENTITY take values in UPDATE, too.
   var overridesIdentity = false

@@ -41,6 +41,8 @@ struct Meanings {
   /// Relations and types.
   var objects: [Int: ObjectID] = [:]
   var columns: [Int: Column] = [:]
+  /// The same under any name; nil for a column that is no relation's. Of `ROW(t.*)` the first.
+  var sources: [Int: Column?] = [:]
   /// What tells a plain column from others of its name that may come later.
   var aliases: [Int: String] = [:]
   /// Columns that USING names.
@@ -163,8 +165,10 @@ struct Meanings {
 
 extension ScopeColumn {
   /// The column of a relation that is meant by the name alone.
-  var meant: Meanings.Column? {
-    guard isPlain, let table, let number else { return nil }
+  var meant: Meanings.Column? { isPlain ? source : nil }
+
+  var source: Meanings.Column? {
+    guard let table, let number else { return nil }
     return Meanings.Column(relation: table, number: number)
   }
 }

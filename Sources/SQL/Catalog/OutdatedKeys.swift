@@ -16,19 +16,16 @@ extension TypeID {
   }
 }
 
-extension KeyColumn {
-  /// Whether only records from version 7 on can have it.
-  var hasLaterBytes: Bool { !isOutdated && type.id.holdsOutdatedKeys(asksCatalog: false) }
-}
-
 extension IndexKey {
   var keyColumn: KeyColumn { KeyColumn(type, descending: descending, nullsFirst: nullsFirst, isOutdated: isOutdated) }
 
   /// Whether its bytes are in the order of its values.
   var isSearchable: Bool { !isOutdated || !type.id.holdsOutdatedKeys(asksCatalog: true) }
 
+  /// Whether only records from version 7 on can have it.
   fileprivate var hasLaterBytes: Bool {
-    (items == nil || items == .values || items == .elements) && keyColumn.hasLaterBytes
+    (items == nil || items == .values || items == .elements) && !isOutdated
+      && type.id.holdsOutdatedKeys(asksCatalog: false)
   }
 }
 

@@ -40,6 +40,7 @@ struct SimpleView {
     guard select.from.count == 1, case .relation(let source) = select.from[0], source.asOf == nil else {
       throw Obstacle(notOne)
     }
+    if source.sample != nil { throw Obstacle("Views containing TABLESAMPLE are not automatically updatable.") }
     switch try? catalog.relation(source.relation.name, searchPath: view.searchPath) {
     case .table(let table) where table.materialized == nil: break
     case .view: break

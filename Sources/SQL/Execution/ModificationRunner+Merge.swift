@@ -112,18 +112,20 @@ extension ModificationRunner {
         }
         try loadWhole()
       }
-      if isPart, unsafe !claim(key.bytes) { return false }
+      guard !isClaimed, try change(by: action) else { return false }
       visited.insert(matched)
-      if case .update(let places, let values)? = action {
-        try obeyPolicies(.mergeUpdate)
-        return try mergeUpdate(places, values)
-      }
-      try obeyPolicies(.mergeDelete)
-      return try deleteLocked()
+      if isPart { _ = unsafe claim(key.bytes) }
+      return true
     }
   }
 
-  private func mergeUpdate(_ places: [Int], _ values: [CompiledExpression]) throws(SQLError) -> Bool {
+  /// Updates or deletes the row that is locked; false if a trigger passes it over.
+  private func change(by action: MergeClauses.Action?) throws(SQLError) -> Bool {
+    guard case .update(let places, let values)? = action else {
+      try obeyPolicies(.mergeDelete)
+      return try deleteLocked()
+    }
+    try obeyPolicies(.mergeUpdate)
     try assign(places, values)
     return try updateLocked()
   }

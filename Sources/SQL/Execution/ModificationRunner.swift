@@ -329,6 +329,7 @@ final class ModificationRunner {
     try after(.delete, old: before, new: nil)
     let source = unsafe key.array
     guard try insertNew(.update) else { return false }
+    if isPart { _ = claim(writer.lastKey) }
     unsafe source.withUnsafeBytes { unsafe state.transaction.noteMove(from: $0, to: writer.lastKey.buffer) }
     try collect(.update, old: old, new: new)
     show(new, at: base)
@@ -453,10 +454,8 @@ final class ModificationRunner {
       try after(.insert, old: nil, new: row)
       if members != nil { try collect(.insert, old: nil, new: new) }
       try checkViews()
-      if conflict.update != nil {
-        visited.insert(writer.lastKey)
-        if isPart { _ = claim(writer.lastKey) }
-      }
+      if conflict.update != nil { visited.insert(writer.lastKey) }
+      if isPart { _ = claim(writer.lastKey) }
       showInserted()
       return true
     }
@@ -464,7 +463,7 @@ final class ModificationRunner {
     unsafe key.removeAll()
     unsafe key.append(existing)
     // The row must be one that this statement has not touched: PostgreSQL refuses to change a row twice.
-    guard unsafe visited.insert(key.bytes), unsafe !isPart || claim(key.bytes) else {
+    guard !isChangedAlready else {
       throw SQLError(
         .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
         hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
@@ -483,6 +482,8 @@ final class ModificationRunner {
     try obeyPolicies(.conflict)
     try assign(updatePlaces, updateValues)
     guard try updateLocked() else { return false }
+    visited.insert(writer.lastKey)
+    if isPart { _ = unsafe claim(key.bytes) }
     unsafe hasRemoved = true
     state.frame[planned.bound.keySlot] = Value(writer.lastKey)
     return true
@@ -537,16 +538,29 @@ final class ModificationRunner {
       unsafe try transaction.lock(key.bytes.buffer, lockStrength, .wait)
     }
     if outcome == .unchanged {
-      if isPart, unsafe !claim(key.bytes) { return false }
+      guard takeRow() else { return false }
       for place in planned.rowPlaces { old[place] = state.frame[base + place] }
       try loadWhole()
-      // The statement itself may have changed the row already: an update changes it once.
-      return unsafe !isJoined || visited.insert(key.bytes)
+      return true
     }
     isReread = true
-    guard try readAgain(lockStrength), unsafe !isPart || claim(key.bytes) else { return false }
-    return unsafe !isJoined || visited.insert(key.bytes)
+    return try readAgain(lockStrength) && takeRow()
   }
+
+  /// Whether the row under `key` is yet to be changed: a statement does that once. One that a trigger passes over is not used up.
+  @inline(__always)
+  private func takeRow() -> Bool {
+    guard isPart || isJoined else { return true }
+    return target.triggers == nil ? noteChange() : !isChangedAlready
+  }
+
+  /// Of the row under `key`; false if it was noted before.
+  @discardableResult
+  private func noteChange() -> Bool { unsafe (!isPart || claim(key.bytes)) && (!isJoined || visited.insert(key.bytes)) }
+
+  private var isChangedAlready: Bool { unsafe visited.contains(key.bytes) || isClaimed }
+  /// Whether a part of the statement has changed the row under `key`.
+  var isClaimed: Bool { unsafe isPart && state.touched?.contains(key.bytes) ?? false }
 
   /// Reads the row under `key`, which has changed, where and as it is now; false if it is gone or does not match any more.
   func readAgain(_ strength: LockStrength) throws(SQLError) -> Bool {
@@ -621,6 +635,7 @@ final class ModificationRunner {
     let (before, row) = (target.storedOld(old), target.stored(new, over: true))
     guard try self.before(.update, old: before, new: row) else { return false }
     try checkUntouched()
+    if target.triggers != nil { noteChange() }
     if members != nil, unsafe !(try writer.isWithinPartition(row, &evaluator.context)) {
       target.show(row, in: new)
       guard planned.bound.table.isPartitioned else { throw unsafe writer.outsidePartition(row, evaluator.context) }
@@ -633,6 +648,7 @@ final class ModificationRunner {
       unsafe try writer.update(
         key.bytes, old: before, new: row, isRouted: members != nil, state.transaction, &evaluator.context)
     }
+    if isPart, unsafe !writer.lastKey.equals(key.bytes) { _ = claim(writer.lastKey) }
     try after(.update, old: before, new: row)
     target.show(row, in: new)
     if members != nil { try collect(.update, old: old, new: new) }
@@ -653,6 +669,7 @@ final class ModificationRunner {
     let before = target.storedOld(old)
     guard try self.before(.delete, old: before, new: nil) else { return false }
     try checkUntouched()
+    if target.triggers != nil { noteChange() }
     unsafe hasRemoved = true
     try writing { () throws(SQLError) in
       unsafe try writer.delete(key.bytes, old: before, state.transaction, &evaluator.context)

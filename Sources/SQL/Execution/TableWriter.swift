@@ -263,7 +263,7 @@ final class TableWriter {
     for place in indexes.indices {
       unsafe try addEntry(indexes[place], isOwn: own.isOwn[place + 1], row, transaction, &context)
     }
-    for foreign in foreignKeys { try require(foreign, row) }
+    for foreign in foreignKeys { require(foreign, row) }
     unsafe delta += 1
     try makeRoom(transaction)
   }
@@ -388,8 +388,9 @@ final class TableWriter {
     for index in indexes where moved || !areIdentical(old, new, index.sources) {
       try moveEntry(index, old, new, oldRowKey: rowKey, transaction, &context)
     }
-    for foreign in foreignKeys where foreign.key.columns.contains(where: { !isSame(old, new, $0 - 1) }) {
-      try require(foreign, new)
+    for foreign in foreignKeys where foreign.key.columns.contains(where: { !old[$0 - 1].isIdentical(to: new[$0 - 1]) })
+    {
+      require(foreign, new)
     }
     for reference in referencing where isRewritten(reference.key, old, new) {
       let columns = reference.key.referencedColumns
@@ -401,12 +402,6 @@ final class TableWriter {
   /// Whether a referenced key has changed, if only to an equal value (1.0 to 1.00, a `citext` in capitals): that cascades, too.
   private func isRewritten(_ key: ForeignKey, _ old: ValueBuffer, _ new: ValueBuffer) -> Bool {
     key.referencedColumns.contains { !old[$0 - 1].isIdentical(to: new[$0 - 1]) }
-  }
-
-  private func isSame(_ old: ValueBuffer, _ new: ValueBuffer, _ place: Int) -> Bool {
-    let (a, b) = (old[place], new[place])
-    if a.isNull || b.isNull { return a.isNull && b.isNull }
-    return ValueOrder(table.columns[place].type.id)?.equal(a, b) ?? false
   }
 
   private func moveEntry(
@@ -504,19 +499,10 @@ final class TableWriter {
     foreignKeys.contains { own in referencing.contains { $0.key.referencedTable == own.key.referencedTable } }
   }
 
-  private func require(_ own: (key: ForeignKey, rule: CheckRule), _ row: ValueBuffer) throws(SQLError) {
+  private func require(_ own: (key: ForeignKey, rule: CheckRule), _ row: ValueBuffer) {
     let foreign = own.key
     let nulls = foreign.columns.count { row[$0 - 1].isNull }
-    if nulls == foreign.columns.count { return }
-    if nulls > 0 {
-      guard foreign.matchFull else { return }
-      throw SQLError(
-        .foreignKeyViolation,
-        "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(foreign.name)\"",
-        detail: "MATCH FULL does not allow mixing of null and nonnull key values.", schema: schemaName,
-        table: table.name,
-        constraint: foreign.name)
-    }
+    if nulls == foreign.columns.count || nulls > 0 && !foreign.matchFull { return }
     pending.append(PendingCheck(rule: own.rule, new: foreign.columns.map { Datum(row[$0 - 1]) }))
   }
 
@@ -535,6 +521,12 @@ final class TableWriter {
 }
 
 extension TableDescriptor {
+  /// Whether an UPDATE of the columns at `places` writes a column: it is one of them, or is generated from one.
+  func changes(_ number: Int, whenSetting places: [Int]) -> Bool {
+    places.contains(number - 1)
+      || column(number).generated?.columns(of: self).contains { places.contains($0 - 1) } ?? false
+  }
+
   /// The columns that a foreign key could refer to. Who changes one waits for those who refer to the row.
   var keyPlaces: [Int] {
     let keys = indexes.filter { $0.isUnique && $0.predicate == nil && $0.keys.allSatisfy { $0.column != nil } }

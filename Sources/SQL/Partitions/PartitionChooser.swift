@@ -46,7 +46,7 @@ final class PartitionChooser {
     if map.strategy == .hash {
       var hash: UInt64 = 0
       for index in parts.indices {
-        hash = PartitionMap.combine(hash, try value(parts[index], row, &context), map.columns[index])
+        hash = PartitionMap.combine(hash, try value(parts[index], row, &context), map.columns[index].type.id)
       }
       return map.place(ofHash: hash)
     }
@@ -69,7 +69,7 @@ final class PartitionChooser {
       guard case .column(let place) = parts[index], let value = value(place) else { return nil }
       if value.isNull { hasNull = true }
       if map.strategy == .hash {
-        hash = PartitionMap.combine(hash, value, map.columns[index])
+        hash = PartitionMap.combine(hash, value, map.columns[index].type.id)
       } else {
         KeyCodec.append(value, map.columns[index], to: &key)
       }

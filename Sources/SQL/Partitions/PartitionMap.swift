@@ -116,17 +116,9 @@ package struct PartitionMap: Sendable {
   }
 
   /// Adds the hash of a column's value to the row's; nulls do not count.
-  static func combine(_ hash: UInt64, _ value: Value, _ column: KeyColumn) -> UInt64 {
-    guard !value.isNull, let own = self.hash(value, column) else { return hash }
+  static func combine(_ hash: UInt64, _ value: Value, _ type: TypeID) -> UInt64 {
+    guard !value.isNull, let own = StableHash.value(value, type, seed: 0x7A5B_2236_7996_DCFD) else { return hash }
     return hash ^ (own &+ 0x49a0_f4dd_15e5_a8e3 &+ (hash << 54) &+ (hash >> 7))
-  }
-
-  /// PostgreSQL's, or for some types that of the bytes in a key.
-  private static func hash(_ value: Value, _ column: KeyColumn) -> UInt64? {
-    let seed: UInt64 = 0x7A5B_2236_7996_DCFD
-    if let hash = StableHash.value(value, column.type.id, seed: seed) { return hash }
-    guard column.hasLaterBytes else { return nil }
-    return Bytes.with(encode([.value(Datum(value))], [column])) { StableHash.value(Value($0), .bytea, seed: seed) }
   }
 
   /// The first index below `count` for which `isBehind` holds, as it does for all after it.

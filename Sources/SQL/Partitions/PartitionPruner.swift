@@ -88,7 +88,7 @@ final class PartitionPruner {
         if !value.isNull { values = try ArrayView(value.bytes).values.filter { !$0.isNull } }
       }
       guard hashes.count * values.count <= 1 << 12 else { return Set(pruning.map.partitions.indices) }
-      hashes = hashes.flatMap { hash in values.map { PartitionMap.combine(hash, $0, column) } }
+      hashes = hashes.flatMap { hash in values.map { PartitionMap.combine(hash, $0, column.type.id) } }
     }
     return Set(hashes.compactMap { pruning.map.place(ofHash: $0) })
   }

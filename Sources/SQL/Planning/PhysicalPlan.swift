@@ -251,7 +251,7 @@ package struct PlannedModification: Sendable {
   package var mustMaterialize: Bool
   /// What is saved of each row then.
   package var saved: [FrameSlot]
-  /// Whether subqueries run between its writes: in SET, ON CONFLICT and RETURNING.
+  /// Whether subqueries run between its writes: in SET, ON CONFLICT, RETURNING, and the checks of views and policies.
   package var asksMeanwhile: Bool { lateExpressions.contains(where: \.hasSubplan) }
   /// What is computed between its writes.
   var lateExpressions: [TypedExpression] {
@@ -264,7 +264,7 @@ package struct PlannedModification: Sendable {
     case .merge(let merge): late += merge.expressions
     case .delete: break
     }
-    return late
+    return late + bound.checks.map(\.condition) + bound.policies.map(\.condition)
   }
   /// The columns of the old row that are needed, by place (UPDATE and DELETE).
   package var rowPlaces: [Int]

@@ -114,7 +114,6 @@ struct PlanPrinter {
       case .merge: "Merge"
       }
     noteSubqueries(modification.lateExpressions)
-    noteSubqueries(modification.bound.checks.map(\.condition) + modification.bound.policies.map(\.condition))
     let name = modification.bound.table.name
     let alias = modification.bound.alias == name ? "" : " \(modification.bound.alias)"
     line(depth, "", "\(verb) on \(name)\(alias)", modification.source, nil)

@@ -251,9 +251,14 @@ final class Planner {
     func visit(_ node: PlanNode) {
       if case .scan(let scan) = node.kind, isWritten(scan.scan.table.storage) {
         if scan.scan.keySlot != modification.keySlot { others += 1 }
+        // A member numbers its columns in its own way.
+        let table = scan.scan.table
+        let own =
+          table.id == modification.table.id
+          ? Array(setPlaces) : setPlaces.compactMap { table.column($0 + 1, of: modification.table).map { $0 - 1 } }
         // An entry ends with the row's key.
         for key in (scan.path.index?.keys ?? []) + (scan.scan.table.primaryIndex?.keys ?? []) {
-          if let column = key.column, setPlaces.contains(column - 1) { moves = true }
+          if let column = key.column, table.changes(column, whenSetting: own) { moves = true }
           if key.expression != nil { moves = true }
         }
       }

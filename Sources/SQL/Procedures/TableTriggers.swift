@@ -72,7 +72,7 @@ final class TableTriggers {
         own.contains(.row) == kind.contains(.row), own.contains(.insteadOf) == kind.contains(.insteadOf)
       else { return false }
       guard kind.contains(.update), !entry.descriptor.columns.isEmpty else { return true }
-      return entry.descriptor.columns.contains { updated.contains($0 - 1) }
+      return entry.descriptor.columns.contains { table.changes($0, whenSetting: updated) }
     }
   }
 

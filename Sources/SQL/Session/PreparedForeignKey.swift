@@ -28,6 +28,8 @@ final class PreparedForeignKey {
   /// Of the statements' parameters. The referenced column may be the wider one: its old values are compared whole, and its new
   /// ones are assigned, which fails where they do not fit.
   let parameterTypes: [SQLType]
+  /// Whether the table that refers has BEFORE triggers.
+  let hasEarlyTriggers: Bool
   private let childRows: String
   /// For each column that is cast to be compared, the referenced type; empty if none is.
   private let castTypes: [TypeID?]
@@ -53,6 +55,9 @@ final class PreparedForeignKey {
     castTypes = cast.contains { $0 != nil } ? cast : []
     let own: [TypeID] = zip(types, cast).map { $1 ?? ($0 == .int2 || $0 == .int4 ? .int8 : $0) }
     parameterTypes = (own + referenced.map(\.type.id)).map { SQLType($0) }
+    hasEarlyTriggers = ([child] + (child.isPartitioned ? catalog.descendants(of: child) : [])).contains { holder in
+      catalog.triggers[holder.id]?.contains { $0.kind.contains(.before) } ?? false
+    }
     childRows = catalog.ownRows(of: child)
     target =
       parent.isPartitioned ? nil : catalog.index(key.referencedIndex, of: parent).map { Target(parent, $0, names) }
@@ -88,6 +93,7 @@ final class PreparedForeignKey {
     bytes.append(target.prefix)
     for (column, place) in target.columns {
       let value = values[place].value(in: arena)
+      if value.isNull { return nil }
       if value.kind == .int, column.type.id == .int4, Int32(exactly: value.int) == nil { return nil }
       if value.kind == .int, column.type.id == .int2, Int16(exactly: value.int) == nil { return nil }
       KeyCodec.append(value, column, to: &bytes)
@@ -122,10 +128,18 @@ final class PreparedForeignKey {
     : update(key.onDelete, key.setColumns.isEmpty ? key.columns : key.setColumns)
   private(set) lazy var onUpdate = update(key.onUpdate, key.columns)
 
+  /// `selectOne` for a key of which some values are null.
+  func selectOne(like values: [Datum]) -> String {
+    let tests = values.indices.map { compared($0) + (values[$0].isNull ? " IS NULL" : " = $\($0 + 1)") }
+    return "SELECT 1 FROM \(childRows) WHERE \(tests.joined(separator: " AND ")) LIMIT 1"
+  }
+
   private var condition: String {
-    key.columns.enumerated().map { place, number in
-      "\(child.column(number).text(comparedWith: parameterTypes[place].id)) = $\(place + 1)"
-    }.joined(separator: " AND ")
+    key.columns.indices.map { "\(compared($0)) = $\($0 + 1)" }.joined(separator: " AND ")
+  }
+
+  private func compared(_ place: Int) -> String {
+    child.column(key.columns[place]).text(comparedWith: parameterTypes[place].id)
   }
 
   private func update(_ action: ForeignKey.Action, _ columns: [Int]) -> String {

@@ -98,13 +98,19 @@ extension SQLSession {
       return try require(rule, values, transaction, tries: tries - 1)
     }
     // Where the check was put off, the row may have been changed or removed since.
-    guard try runReference(foreign.selectOne, sought, foreign.parameterTypes) > 0 else { return }
+    let isMixed = values.contains(.null)
+    guard
+      try runReference(isMixed ? foreign.selectOne(like: sought) : foreign.selectOne, sought, foreign.parameterTypes)
+        > 0
+    else { return }
     if transaction.isolation == .repeatableRead { try refuseVanishedRow(foreign, sought, transaction) }
     let (table, parent, key) = (foreign.child, foreign.parent, foreign.key)
     throw SQLError(
       .foreignKeyViolation,
       "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"",
-      detail: "Key \(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
+      detail: isMixed
+        ? "MATCH FULL does not allow mixing of null and nonnull key values."
+        : "Key \(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
       schema: try catalog().schema(table.schema)?.name, table: table.name, constraint: key.name)
   }
 
@@ -195,7 +201,7 @@ extension SQLSession {
       let values = action == .cascade ? old + (new ?? []) : old
       while true {
         let lost = transaction.lostTrackCount
-        _ = try runReference(new == nil ? foreign.onDelete : foreign.onUpdate, values, foreign.parameterTypes)
+        try act(new == nil ? foreign.onDelete : foreign.onUpdate, values, foreign)
         if transaction.lostTrackCount == lost { break }
         // Here, too, a row may only have looked deleted.
         try freshSnapshot()
@@ -203,6 +209,13 @@ extension SQLSession {
       // The default may be the very key that is gone: then no row has changed, and none was checked.
       if action == .setDefault { try referenced(parent, foreign, old, new, transaction, action: .noAction) }
     }
+  }
+
+  /// Runs an action. Who sets it off need have no rights on the table: its BEFORE triggers run as its owner.
+  private func act(_ text: String, _ values: [Datum], _ foreign: PreparedForeignKey) throws(SQLError) {
+    func run() throws(SQLError) { _ = try runReference(text, values, foreign.parameterTypes) }
+    guard foreign.hasEarlyTriggers, try rights().id != foreign.child.owner else { return try run() }
+    try acting(as: foreign.child.owner, run)
   }
 
   /// From repeatable read on a transaction does not see rows that began to refer to the key after its snapshot: if there

@@ -134,7 +134,7 @@ extension DefinitionRunner {
     }
     switch action.kind {
     case .addColumn(let column, let ifNotExists):
-      try changingRows(of: table) { () throws(SQLError) in
+      try adding(column.name.text, to: table) { () throws(SQLError) in
         try self.addColumn(column, table, ifNotExists: ifNotExists)
       }
     case .dropColumn(let name, let ifExists, let behavior):
@@ -232,6 +232,14 @@ extension DefinitionRunner {
 
   // MARK: Columns
 
+  /// Makes a change that adds a column, with all that follows for those who use the table.
+  private func adding(_ name: String, to table: TableDescriptor, _ change: () throws(SQLError) -> Void) throws(SQLError)
+  {
+    try keepingReaders(of: table.id, adding: [name]) { () throws(SQLError) in try changingRows(of: table, change) }
+    let now = try self.table(table.id)
+    try rebuild(now.secondaryIndexes.filter { $0.readsWholeRows(of: now) }, concurrently: false)
+  }
+
   private func addColumn(
     _ definition: Syntax.ColumnDefinition, _ table: TableDescriptor, ifNotExists: Bool
   ) throws(SQLError) {
@@ -246,7 +254,6 @@ extension DefinitionRunner {
       throw SQLError(
         .duplicateColumn, "column \"\(definition.name.text)\" of relation \"\(table.name)\" already exists")
     }
-    try makeWay(for: definition.name.text, in: table.id)
     var record = table.record
     var constraints: [Syntax.TableConstraint] = []
     var sequences: [SequenceDescriptor] = []
@@ -297,10 +304,7 @@ extension DefinitionRunner {
       }
     }
     try forChildren(of: table) { (child) throws(SQLError) in
-      try self.changingRows(of: child) { () throws(SQLError) in try self.addInherited(column, value, child) }
-    }
-    for holder in try [self.table(table.id)] + catalog().descendants(of: table) {
-      try rebuild(holder.secondaryIndexes.filter { $0.readsWholeRows(of: holder) }, concurrently: false)
+      try self.adding(column.name, to: child) { () throws(SQLError) in try self.addInherited(column, value, child) }
     }
     try addConstraints(constraints, to: table.id, isNew: false)
   }
@@ -318,7 +322,6 @@ extension DefinitionRunner {
         .successfulCompletion,
         "merging definition of column \"\(column.name)\" for child \"\(table.name)\"")
     }
-    try makeWay(for: column.name, in: table.id)
     var copy = column
     copy.number = table.columns.count + 1
     copy.identity = nil
@@ -343,7 +346,9 @@ extension DefinitionRunner {
         new[place] = try compiled.value(new.frame, &context)
       }
     }
-    try forChildren(of: table) { (child) throws(SQLError) in try self.addInherited(copy, value, child) }
+    try forChildren(of: table) { (child) throws(SQLError) in
+      try self.adding(copy.name, to: child) { () throws(SQLError) in try self.addInherited(copy, value, child) }
+    }
   }
 
   private func generatedColumn(

@@ -9,6 +9,7 @@ internal import Values
 //
 // 1. Only names that the binder has found to mean the object are changed, by their places in the text.
 // 2. A column by which a view joins (USING) has one name on both sides: it cannot be renamed.
+// 3. Where a name would come to mean something else all the same, the change is refused (DefinitionRunner+Readings.swift).
 
 extension DefinitionRunner {
   /// The readers of a column, as they are once it is called `new`.
@@ -23,7 +24,15 @@ extension DefinitionRunner {
           hint: "Drop the \(reader.kind), rename, and create the \(reader.kind) again.")
       }
       return QueryChange(keepingOutputs: { node in
-        guard case .column(let parts) = node.kind, meanings.columns[node.position] == column else { return node }
+        // `(t).a` is noted where `t` stands.
+        if case .field(let row, old) = node.kind, case .column(let parts) = row.kind, parts.last != new,
+          meanings.columns[row.position] == column
+        {
+          return Syntax.Expression(.field(row, new), node.position)
+        }
+        guard case .column(let parts) = node.kind, parts.last == old, meanings.columns[node.position] == column else {
+          return node
+        }
         let qualifier = parts.count > 1 ? Array(parts.dropLast()) : meanings.aliases[node.position].map { [$0] } ?? []
         var copy = node
         copy.kind = .column(qualifier + [new])
@@ -32,15 +41,15 @@ extension DefinitionRunner {
     }
   }
 
-  /// Before a relation gets a column of this name: what its readers mean by the plain name gets another spelling.
-  func makeWay(for name: String, in relation: ObjectID) throws(SQLError) {
-    let records = try readers(naming: relation, mentioning: name) { (_, meanings) throws(SQLError) in
+  /// Before a relation gets columns of these names: what its readers mean by the plain names gets another spelling.
+  func makeWay(for names: [String], in relation: ObjectID) throws(SQLError) {
+    let records = try readers(naming: relation) { (_, meanings) throws(SQLError) in
       QueryChange(keepingOutputs: { node in
-        guard case .column([name]) = node.kind else { return node }
+        guard case .column(let parts) = node.kind, parts.count == 1, names.contains(parts[0]) else { return node }
         if let number = meanings.outputs[node.position] { return Syntax.Expression(.number("\(number)")) }
         // A bare `t.*` in a list would be its columns.
         return meanings.rows.contains(node.position)
-          ? Syntax.Expression(.coalesce([Syntax.Expression(.star([name]))])) : node
+          ? Syntax.Expression(.coalesce([Syntax.Expression(.star(parts))])) : node
       })
     }
     try put(records)
@@ -106,7 +115,7 @@ extension DefinitionRunner {
 
   /// Gives a table's new name to its own expressions, where they call their row by it. The catalog has that name already.
   func rewriteOwnRows(of table: TableDescriptor, as new: String) throws(SQLError) {
-    try rewriteExpressions(of: catalog().naming(table.id)) { (stored, site) throws(SQLError) in
+    try rewriteExpressions(of: catalog().around([table.id])) { (stored, site) throws(SQLError) in
       guard site.table == table.id, site != .trigger(table: table.id) else { return stored }
       guard case .policy = site else {
         return StoredExpression(
@@ -135,7 +144,7 @@ extension DefinitionRunner {
   }
 
   /// A policy's tree with the places of its text, and who has noted their meanings; nil if it means nothing.
-  private func read(
+  func read(
     _ stored: StoredExpression, at site: ExpressionSite, over shape: TableDescriptor? = nil
   ) throws(SQLError) -> (tree: Syntax.Expression, binder: Binder)? {
     let tree = try SQLParser.parseExpression(stored.text)
@@ -144,13 +153,21 @@ extension DefinitionRunner {
     return (try? binder.bind(stored: tree, at: site, over: shape)) == nil ? nil : (tree, binder)
   }
 
+  /// The same for a view.
+  func read(_ view: ViewDescriptor) throws(SQLError) -> (query: Syntax.Query, binder: Binder) {
+    let query = try ViewDescriptor.parse(view.text)
+    let binder = try session.makeBinder(checksRights: false)
+    binder.readStored(view.searchPath)
+    binder.meanings = Meanings()
+    _ = try binder.bind(query, parent: nil)
+    return (query, binder)
+  }
+
   private typealias Reader = (kind: String, name: String, searchPath: [String])
 
   /// What `change` makes of the readers that name something.
-  ///
-  /// - Parameter word: views that do not have this name in them are left as they are.
   private func readers(
-    naming object: ObjectID, mentioning word: String? = nil,
+    naming object: ObjectID,
     _ change: (Reader, Meanings) throws(SQLError) -> QueryChange
   ) throws(SQLError) -> [CatalogRecord] {
     let catalog = try catalog()
@@ -168,13 +185,7 @@ extension DefinitionRunner {
     let maker = catalog.maker(of: object)
     for view in (maker == nil ? catalog.naming(object) : catalog.everything).queries
     where view.dependencies.contains(object) || maker.map({ view.text.contains($0) }) ?? false {
-      if let word, !word.contains("\""), !view.text.contains(word) { continue }
-      // By places in the very text that is kept.
-      let query = try ViewDescriptor.parse(view.text)
-      let binder = try session.makeBinder(checksRights: false)
-      binder.readStored(view.searchPath)
-      binder.meanings = Meanings()
-      _ = try binder.bind(query, parent: nil)
+      guard let (query, binder) = try? read(view) else { continue }
       let changed = query.changed(
         by: try change(("view", "view \(view.name)", view.searchPath), binder.meanings ?? Meanings()))
       if changed != query, let record = catalog.record(ofView: view.id, with: changed) { records.append(record) }

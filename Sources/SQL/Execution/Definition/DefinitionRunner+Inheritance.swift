@@ -40,7 +40,7 @@ extension DefinitionRunner {
       for column in parent.live { if try !merge(column, into: &record) { open.insert(column.name) } }
       for check in parent.checks where !check.noInherit {
         if let known = record.checks.first(where: { $0.name == check.name }) {
-          if known.expression == check.expression { continue }
+          if try isSame(known, check, over: parent) { continue }
           throw SQLError(
             .duplicateObject,
             "check constraint name \"\(check.name)\" appears multiple times but with different expressions")
@@ -177,12 +177,21 @@ extension DefinitionRunner {
       guard let own = table.checks.first(where: { $0.name == check.name }) else {
         throw mismatch("child table is missing constraint \"\(check.name)\"")
       }
-      guard own.expression == check.expression else {
+      guard try isSame(own, check, over: table) else {
         throw mismatch(
           "child table \"\(table.name)\" has different definition for check constraint \"\(check.name)\"")
       }
       try require(own, toSayAllOf: check, on: "child table \"\(table.name)\"")
     }
+  }
+
+  /// However they are spelt: a dump has casts that the definition had not.
+  private func isSame(_ a: CheckConstraint, _ b: CheckConstraint, over table: TableDescriptor) throws(SQLError) -> Bool
+  {
+    if a.expression == b.expression { return true }
+    let binder = try session.makeBinder()
+    let bound = [a, b].compactMap { try? binder.rowCondition($0.expression.tree, table, .check) }
+    return bound.count == 2 && bound[0].isSame(as: bound[1])
   }
 
   /// A child's own check stands for its parent's only if it holds for as many rows.
@@ -219,7 +228,7 @@ extension DefinitionRunner {
     if check.noInherit { return }
     let table = try child(id)
     if let place = table.checks.firstIndex(where: { $0.name == check.name }) {
-      guard table.checks[place].expression == check.expression else {
+      guard try isSame(table.checks[place], check, over: table) else {
         throw SQLError(.duplicateObject, "constraint \"\(check.name)\" for relation \"\(table.name)\" already exists")
       }
       try require(table.checks[place], toSayAllOf: check, on: "relation \"\(table.name)\"")

@@ -65,7 +65,6 @@ extension DefinitionRunner {
           .invalidObjectDefinition, "infinite recursion detected in rules for relation \"\(old.name)\"",
           detail: "The new query of view \(old.name) reads the view itself.")
       }
-      for column in columns.dropFirst(old.columns.count) { try makeWay(for: column.name, in: old.id) }
       id = old.id
       owner = old.owner
       replaced = old
@@ -89,15 +88,18 @@ extension DefinitionRunner {
     (made.checkOption, made.asksInvoker, made.isBarrier) = options
     let view = made
     if view.checkOption != nil { try mustBeUpdatable(view) }
-    try apply { changes throws(SQLError) in
-      changes.put(.view(view))
-      if id == nil { try applyDefaultAccess(.table, final, owner: owner, schema: schema.id, &changes) }
-    }
     if let replaced {
+      let added = columns.dropFirst(replaced.columns.count).map(\.name)
+      try keepingReaders(of: final, adding: added) { () throws(SQLError) in try put([.view(view)]) }
       // Its rows may be values elsewhere.
       try reshape(
         try self.catalog().rowType(of: final), sources: columns.indices.map { $0 < replaced.columns.count ? $0 : nil },
         of: replaced.columns.count)
+    } else {
+      try apply { changes throws(SQLError) in
+        changes.put(.view(view))
+        try applyDefaultAccess(.table, final, owner: owner, schema: schema.id, &changes)
+      }
     }
     return "CREATE VIEW"
   }

@@ -50,7 +50,7 @@ extension DefinitionRunner {
       throw Binder.undefinedRelation(rename.name)
     }
     switch rename.target {
-    case .object: try rename_(relation, new)
+    case .object: try keepingReaders(of: relation.id) { () throws(SQLError) in try rename_(relation, new) }
     case .column(let name):
       if rename.only { try refuseAlone(relation, "column \"\(name.text)\"") { $0.column(named: name.text) != nil } }
       try renameColumn(relation, name, new)
@@ -105,6 +105,11 @@ extension DefinitionRunner {
   }
 
   private func renameColumn(_ relation: Relation, _ name: Syntax.Name, _ new: String) throws(SQLError) {
+    try keepingReaders(of: relation.id, adding: [new]) { () throws(SQLError) in try renameUnchecked(relation, name, new)
+    }
+  }
+
+  private func renameUnchecked(_ relation: Relation, _ name: Syntax.Name, _ new: String) throws(SQLError) {
     if case .view(let view) = relation { return try renameColumn(of: view, name, new) }
     guard case .table(let table) = relation else {
       throw SQLError(.featureNotSupported, "columns of \"\(relation.name)\" cannot be renamed")
@@ -116,12 +121,11 @@ extension DefinitionRunner {
     guard table.column(named: new) == nil else {
       throw SQLError(.duplicateColumn, "column \"\(new)\" of relation \"\(table.name)\" already exists")
     }
-    try makeWay(for: new, in: table.id)
     let readers = try readers(
       following: Meanings.Column(relation: table.id, number: column.number), called: column.name, to: new)
     try changingRows(of: table) { () throws(SQLError) in
       try self.put(readers)
-      try self.rewriteExpressions(of: self.catalog().naming(table.id)) { stored, site in
+      try self.rewriteExpressions(of: self.catalog().around([table.id])) { stored, site in
         site.table == table.id && site != .policy(table: table.id)
           ? StoredExpression(stored.tree.renaming(name.text, new)) : stored
       }
@@ -140,7 +144,6 @@ extension DefinitionRunner {
     guard !view.columns.contains(where: { $0.name == new }) else {
       throw SQLError(.duplicateColumn, "column \"\(new)\" of relation \"\(view.name)\" already exists")
     }
-    try makeWay(for: new, in: view.id)
     let readers = try readers(
       following: Meanings.Column(relation: view.id, number: index + 1), called: name.text, to: new)
     var renamed = view
@@ -210,6 +213,11 @@ extension DefinitionRunner {
     if try catalog().relation(relation.name, in: schema.id) != nil {
       throw SQLError(.duplicateTable, "relation \"\(relation.name)\" already exists in schema \"\(schema.name)\"")
     }
+    try keepingReaders(of: relation.id) { () throws(SQLError) in try move(relation, to: schema) }
+    return tag
+  }
+
+  private func move(_ relation: Relation, to schema: SchemaDescriptor) throws(SQLError) {
     try rewriteUses(ofRows: relation) { (name: inout Syntax.QualifiedName) in
       name = Syntax.QualifiedName([schema.name, relation.name], position: name.position)
     }
@@ -239,7 +247,6 @@ extension DefinitionRunner {
       try put(.sequence(sequence))
     default: throw SQLError(.wrongObjectType, "cannot change schema of \"\(relation.name)\"")
     }
-    return tag
   }
 }
 

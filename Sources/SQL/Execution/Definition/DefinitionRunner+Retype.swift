@@ -155,7 +155,7 @@ extension DefinitionRunner {
   /// the date of a timestamp is, that of a timestamptz is not.
   private func checkExpressions(over shape: TableDescriptor) throws(SQLError) {
     let binder = try session.makeBinder(checksRights: false)
-    try forEachExpression(of: catalog().naming(shape.id)) { (stored, site) throws(SQLError) in
+    try forEachExpression(of: catalog().around([shape.id])) { (stored, site) throws(SQLError) in
       guard site.table == shape.id, let old = try? binder.bind(stored: stored.tree, at: site) else { return }
       guard try binder.bind(stored: stored.tree, at: site, over: shape) != old, old == .immutable else { return }
       let detail = "With the new type, \(stored.text) is not the same for every session."
