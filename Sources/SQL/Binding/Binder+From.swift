@@ -141,6 +141,7 @@ extension Binder {
       let schema = reference.alias == nil ? catalog.schema(system.schema)?.name : nil
       return (.system(system, slots: slots, alias: alias), try item(alias, schema, columns, reference.alias))
     case .sequence(let sequence):
+      relationsUsed.insert(sequence.id)
       let system = SystemRelation.sequence(sequence)
       let base = newSlots(system.columns.map(\.type))
       let slots = Array(base..<base + system.columns.count)

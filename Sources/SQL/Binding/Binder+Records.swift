@@ -114,6 +114,7 @@ extension Binder {
       try scope.column(parts[0], at: base.position) == nil,
       try scope.item(parts[0], schema: nil, at: base.position) != nil
     {
+      meanings?.fields.insert(base.position)
       return try bind(Syntax.Expression(.column(parts + [name]), base.position), scope, clause)
     }
     let value = try bind(base, scope, clause)

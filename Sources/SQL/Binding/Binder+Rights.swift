@@ -114,7 +114,8 @@ extension Binder {
 
   /// A schema that is named must be one that the role may look into. Of a stored text that was asked when it was written.
   func checkSchema(_ name: Syntax.QualifiedName) throws(SQLError) {
-    guard let rights, !rights.isSuperuser, !isStored, let text = name.schema, let schema = catalog.schema(named: text)
+    guard let rights = rights ?? author, !rights.isSuperuser, !isStored, let text = name.schema,
+      let schema = catalog.schema(named: text)
     else {
       return
     }

@@ -67,7 +67,7 @@ extension Binder {
   func tableNumber(of item: RangeItem, at position: Int?) -> TypedExpression? {
     guard let id = item.relation else { return nil }
     guard !item.isOnly, let row = item.row, let table = catalog.tables[id], catalog.hasMembers(table) else {
-      return .constant(.int(Int64(id.rawValue)), .oid, at: position)
+      return item.ofEachRow(.constant(.int(Int64(id.rawValue)), .oid, at: position))
     }
     let function = memberNumbers[id] ?? memberNumber(table)
     memberNumbers[id] = function
@@ -105,8 +105,17 @@ extension Binder {
         .call(isShort ? RowIdentity.shortVersion : RowIdentity.version, [key]), SQLType(isShort ? .xid : .int8),
         at: position)
     default:
-      guard let remover = row.remover else { return .constant(.int(0), SQLType(.xid), at: position) }
+      guard let remover = row.remover else { return item.ofEachRow(.constant(.int(0), SQLType(.xid), at: position)) }
       return .column(remover, SQLType(.xid), at: position)
     }
+  }
+}
+
+extension RangeItem {
+  /// What all its rows have: null where an outer join has found none.
+  fileprivate func ofEachRow(_ value: TypedExpression) -> TypedExpression {
+    guard isMissable, let row else { return value }
+    let isThere = TypedExpression(.isNull(.column(row.key, SQLType(.bytea)), negated: true), .bool)
+    return TypedExpression(.cases(operand: nil, [(isThere, value)], otherwise: nil), value.type, at: value.position)
   }
 }

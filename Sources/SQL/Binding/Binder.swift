@@ -50,8 +50,10 @@ package final class Binder {
   var uses = RelationUses()
   /// What `row_security` says: whether policies apply, or are an error.
   var appliesPolicies = true
-  /// Whether the query of a view or a policy is being defined: policies hold where it is used.
+  /// Whether the query of a view is being defined: policies hold where it is used.
   var definesView = false
+  /// Who writes what the catalog is to keep: asked for its schemas, also where `rights` is nil.
+  var author: Rights?
   /// Whether columns that are GENERATED ALWAYS AS IDENTITY take values in UPDATE, too.
   var overridesIdentity = false
   /// The policies that guard scans, by where their rows begin.

@@ -57,6 +57,8 @@ struct Meanings {
   var times: [Int: Set<String>] = [:]
   /// Plain names that mean a relation's whole row.
   var rows: Set<Int> = []
+  /// Those of `t` in `(t).a`.
+  var fields: Set<Int> = []
   /// Plain names in GROUP BY that mean an output, and its number.
   var outputs: [Int: Int] = [:]
   /// In a policy: the names that have its table's in them and mean the row that is tested.
@@ -100,6 +102,14 @@ struct Meanings {
     return change
   }
 
+  /// `t.a` for `(t).a`.
+  func plainColumn(_ node: Syntax.Expression) -> Syntax.Expression {
+    guard case .field(let row, let name) = node.kind, case .column(let parts) = row.kind, parts.count == 1,
+      row.position != 0, fields.contains(row.position)
+    else { return node }
+    return Syntax.Expression(.column(parts + [name]), row.position)
+  }
+
   /// Whether each name means one column: that of a FULL JOIN has no relation's before it.
   private static func areTold(_ columns: [[String]]) -> Bool {
     let plain = Set(columns.filter { $0.count == 1 }.map { $0[0] })
@@ -123,9 +133,10 @@ struct Meanings {
     var change = QueryChange(
       name: { whole($0, schemas[$0.position]) },
       expression: { node in
-        var node = node
-        if isOverOneRow, case .column(let parts) = node.kind, columns[node.position] != nil {
-          node.kind = .column(Array(parts.suffix(1)))
+        var node = plainColumn(node)
+        if isOverOneRow, case .column(let parts) = node.kind, parts.count > 1, columns[node.position] != nil {
+          // Without its place, lest a field of it be taken for another column.
+          node = Syntax.Expression(.column(Array(parts.suffix(1))))
         }
         if case .string = node.kind, let name = namings[node.position] { node.kind = .string(name) }
         if case .string = node.kind, let spellings = times[node.position], spellings.count == 1 {

@@ -388,8 +388,7 @@ final class TableWriter {
     for index in indexes where moved || !areIdentical(old, new, index.sources) {
       try moveEntry(index, old, new, oldRowKey: rowKey, transaction, &context)
     }
-    for foreign in foreignKeys where foreign.key.columns.contains(where: { !old[$0 - 1].isIdentical(to: new[$0 - 1]) })
-    {
+    for foreign in foreignKeys where foreign.key.columns.contains(where: { !isSame(old, new, $0 - 1) }) {
       require(foreign, new)
     }
     for reference in referencing where isRewritten(reference.key, old, new) {
@@ -402,6 +401,14 @@ final class TableWriter {
   /// Whether a referenced key has changed, if only to an equal value (1.0 to 1.00, a `citext` in capitals): that cascades, too.
   private func isRewritten(_ key: ForeignKey, _ old: ValueBuffer, _ new: ValueBuffer) -> Bool {
     key.referencedColumns.contains { !old[$0 - 1].isIdentical(to: new[$0 - 1]) }
+  }
+
+  private func isSame(_ old: ValueBuffer, _ new: ValueBuffer, _ place: Int) -> Bool {
+    let (a, b) = (old[place], new[place])
+    if a.isNull || b.isNull { return a.isNull && b.isNull }
+    // A citext may refer to a text, to which its capitals matter.
+    let type = table.columns[place].type.id
+    return ValueOrder(type == .citext ? .text : type)?.equal(a, b) ?? false
   }
 
   private func moveEntry(

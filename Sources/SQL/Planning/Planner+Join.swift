@@ -204,7 +204,11 @@ extension Planner {
 
   private func isNeverNull(_ slot: FrameSlot) -> Bool {
     guard let (table, place) = tableColumn(slot) else { return false }
-    return table.primaryIndex?.keys.contains { $0.column == place + 1 } ?? false
+    // A child need not have its parent's NOT NULL.
+    return table.primaryKeyColumns.contains(place + 1)
+      && binder.catalog.descendants(of: table).allSatisfy {
+        $0.column(named: table.columns[place].name)?.notNull == true
+      }
   }
 
   /// What `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` says of one relation alone: it is tested there already.

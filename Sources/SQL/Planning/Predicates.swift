@@ -148,6 +148,7 @@ extension TypedExpression {
       switch expression.node {
       case .column(let slot): return slots.contains(slot)
       case .call(let function, let arguments): return function.isStrict && arguments.contains(where: isNullThen)
+      case .cast(_, .function(let function)) where !function.isStrict: return false
       case .cast(let inner, _), .collate(let inner, _): return isNullThen(inner)
       default: return false
       }
@@ -157,7 +158,8 @@ extension TypedExpression {
     case .or(let parts): return parts.allSatisfy { $0.rejectsNulls(slots) }
     case .isNull(let inner, true): return isNullThen(inner)
     // `= ALL` of an array without elements is true of everything.
-    case .inList(let subject, _, _, _), .quantified(let subject, _, _, false): return isNullThen(subject)
+    case .inList(let subject, _, let function, _), .quantified(let subject, _, let function, false):
+      return function.isStrict && isNullThen(subject)
     default: return isNullThen(self)
     }
   }

@@ -13,7 +13,7 @@ extension Activation {
       throw error
     }
     var message = try raise.format.map { (format) throws(SQLError) in try filled(format, step.arguments) }
-    var state = raise.level == .exception ? SQLState(rawValue: "P0001") : SQLState(rawValue: "00000")
+    var state = SQLState(rawValue: raise.level == .exception ? "P0001" : raise.level == .warning ? "01000" : "00000")
     switch raise.condition {
     case .named(let name)?:
       state = SQLState(rawValue: ConditionNames.states[name]?.first ?? "P0001")

@@ -478,7 +478,7 @@ package import Syntax
     let arguments = unsafe Arguments(UnsafePointer(registers + Int(i.c)), count: 2)
     for index in 0..<view.count {
       let item = try view.value(index)
-      if item.isNull {
+      if item.isNull, function.isStrict {
         sawNull = true
         continue
       }

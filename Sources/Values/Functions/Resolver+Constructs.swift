@@ -116,6 +116,17 @@ extension Resolver {
   package func inList(
     _ left: TypedExpression, _ list: [TypedExpression], negated: Bool, at position: Int?
   ) throws(SQLError) -> TypedExpression {
+    // PostgreSQL gives one type only to several items that read no column. That matters where `=` would take another type.
+    let types = Set(list.lazy.map(\.type.id)).union([left.type.id]).subtracting([.unknown])
+    if types.count > 1, !types.isDisjoint(with: [.float4, .bpchar, .citext, .date]),
+      case let fixed = list.filter(\.columnsUsed.isEmpty), fixed.count < max(list.count, 2)
+    {
+      var tests = fixed.count > 1 ? [try inList(left, fixed, negated: negated, at: position)] : []
+      for item in list where fixed.count < 2 || !item.columnsUsed.isEmpty {
+        tests.append(try operatorCall(negated ? "<>" : "=", left, item, at: position))
+      }
+      return tests.count == 1 ? tests[0] : TypedExpression(negated ? .and(tests) : .or(tests), .bool, at: position)
+    }
     // One common type where there is one, as PostgreSQL's rewriting to = ANY does; else a chain of comparisons.
     if let type = try? commonType([left.type] + list.map(\.type), "IN"), ValueOrder(type.id) != nil {
       let (parts, _) = try unify([left] + list, "IN")

@@ -24,13 +24,7 @@ extension DefinitionRunner {
           hint: "Drop the \(reader.kind), rename, and create the \(reader.kind) again.")
       }
       return QueryChange(keepingOutputs: { node in
-        // `(t).a` is noted where `t` stands.
-        if case .field(let row, old) = node.kind, case .column(let parts) = row.kind, parts.last != new,
-          meanings.columns[row.position] == column
-        {
-          return Syntax.Expression(.field(row, new), node.position)
-        }
-        guard case .column(let parts) = node.kind, parts.last == old, meanings.columns[node.position] == column else {
+        guard case .column(let parts) = node.kind, meanings.columns[node.position] == column else {
           return node
         }
         let qualifier = parts.count > 1 ? Array(parts.dropLast()) : meanings.aliases[node.position].map { [$0] } ?? []
@@ -45,7 +39,9 @@ extension DefinitionRunner {
   func makeWay(for names: [String], in relation: ObjectID) throws(SQLError) {
     let records = try readers(naming: relation) { (_, meanings) throws(SQLError) in
       QueryChange(keepingOutputs: { node in
-        guard case .column(let parts) = node.kind, parts.count == 1, names.contains(parts[0]) else { return node }
+        guard case .column(let parts) = node.kind, parts.count == 1, names.contains(parts[0]) else {
+          return meanings.plainColumn(node)
+        }
         if let number = meanings.outputs[node.position] { return Syntax.Expression(.number("\(number)")) }
         // A bare `t.*` in a list would be its columns.
         return meanings.rows.contains(node.position)
@@ -133,13 +129,14 @@ extension DefinitionRunner {
       }
       let changed = StoredExpression(
         tree.changed(by: QueryChange(keepingOutputs: { places.contains($0.position) ? $0.callingItsRow(new) : $0 })))
-      guard try read(changed, at: site)?.binder.meanings?.ownRow.count == places.count else {
-        throw SQLError(
-          .featureNotSupported,
-          "cannot rename table \"\(table.name)\": one of its policies calls something else \"\(new)\"",
-          hint: "Change that name with ALTER POLICY first.")
-      }
-      return changed
+      if try read(changed, at: site)?.binder.meanings?.ownRow.count == places.count { return changed }
+      // A subquery has the new name for something else. Whether plain names will do, `keepingReaders` finds.
+      return StoredExpression(
+        tree.changed(
+          by: QueryChange(expression: { node in
+            guard places.contains(node.position), case .column(let parts) = node.kind else { return node }
+            return Syntax.Expression(.column(Array(parts.suffix(1))))
+          })))
     }
   }
 

@@ -131,7 +131,7 @@ extension DefinitionRunner {
   private func stored(_ tree: Syntax.Expression, _ table: TableDescriptor) throws(SQLError) -> StoredExpression {
     let binder = try definingBinder()
     // Policies of what it reads say nothing here.
-    binder.definesView = true
+    binder.rights = nil
     _ = try binder.policyCondition(tree, table, at: binder.newSlots(table.columns.map(\.type)))
     return binder.stored(binder.writtenOut(tree))
   }

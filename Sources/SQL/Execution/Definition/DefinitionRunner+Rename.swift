@@ -210,35 +210,29 @@ extension DefinitionRunner {
     let schema = try schema(
       for: Syntax.QualifiedName([alter.schema.text, relation.name], position: alter.schema.position))
     try requireLasting(from: relation.schema, to: schema.id)
-    if try catalog().relation(relation.name, in: schema.id) != nil {
-      throw SQLError(.duplicateTable, "relation \"\(relation.name)\" already exists in schema \"\(schema.name)\"")
-    }
     try keepingReaders(of: relation.id) { () throws(SQLError) in try move(relation, to: schema) }
     return tag
   }
 
   private func move(_ relation: Relation, to schema: SchemaDescriptor) throws(SQLError) {
+    if try catalog().relation(relation.name, in: schema.id) != nil {
+      throw SQLError(.duplicateTable, "relation \"\(relation.name)\" already exists in schema \"\(schema.name)\"")
+    }
     try rewriteUses(ofRows: relation) { (name: inout Syntax.QualifiedName) in
       name = Syntax.QualifiedName([schema.name, relation.name], position: name.position)
     }
     switch relation {
     case .table(let given):
-      guard let table = try catalog().tables[given.id] else { break }
+      let table = try table(given.id)
       var record = table.record
       record.schema = schema.id
-      let final = record
-      let owned = try catalog().sequences(of: table.id)
-      try apply { changes in
-        changes.put(.table(final))
-        for var index in table.indexes {
-          index.schema = schema.id
-          changes.put(.index(index))
-        }
-        for var sequence in owned {
-          sequence.schema = schema.id
-          changes.put(.sequence(sequence))
-        }
+      try put([.table(record)])
+      for part in try table.indexes.map(Relation.index) + catalog().sequences(of: table.id).map(Relation.sequence) {
+        try move(part, to: schema)
       }
+    case .index(var index) where try table(index.table).schema == schema.id:
+      index.schema = schema.id
+      try put([.index(index)])
     case .view(var view):
       view.schema = schema.id
       try put(.view(view))

@@ -114,6 +114,7 @@ final class DefinitionRunner {
     let binder = try session.makeBinder()
     binder.resolver.allowsParameters = false
     binder.meanings = Meanings()
+    binder.author = binder.rights
     binder.noteNamings()
     binder.noteTimes()
     return binder
