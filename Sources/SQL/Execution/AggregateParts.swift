@@ -39,6 +39,8 @@ struct AggregateStep {
   /// The first argument, if there is one.
   let argument: Unmanaged<CompiledExpression>?
   let filter: Unmanaged<CompiledExpression>?
+  /// The filter, where it is so plain.
+  let test: ColumnTest?
   let shape: AggregateFunction.Shape
   let stateOffset: Int
   /// Of a shape of its own: the argument's slot, -1 where it must be evaluated first, -2 where there is none.
@@ -50,6 +52,7 @@ struct AggregateStep {
     unsafe self.runner = .passUnretained(runner)
     unsafe argument = runner.arguments.first.map { unsafe Unmanaged.passUnretained($0) }
     unsafe filter = runner.filter.map { unsafe Unmanaged.passUnretained($0) }
+    unsafe test = runner.test
     unsafe stateOffset = runner.stateOffset
     let isSimple =
       runner.buffered == nil && runner.arguments.count == runner.function.arguments.count
@@ -89,6 +92,8 @@ final class AggregateRunner {
   let function: AggregateFunction
   let arguments: [CompiledExpression]
   let filter: CompiledExpression?
+  let test: ColumnTest?
+  private let testArena: Arena?
   let slot: FrameSlot
   let stateOffset: Int
   let values: ValueBuffer
@@ -103,6 +108,12 @@ final class AggregateRunner {
     function = call.function
     arguments = try compile(call.aggregatedArguments)
     filter = try call.filter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
+    if let condition = call.filter {
+      let arena = Arena(initialBytes: 64)
+      (test, testArena) = (ColumnTest(condition, arena), arena)
+    } else {
+      (test, testArena) = (nil, nil)
+    }
     slot = item.slot
     self.stateOffset = stateOffset
     // Order and duplicates mean nothing to min and max.

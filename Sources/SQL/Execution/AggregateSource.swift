@@ -316,7 +316,7 @@ final class AggregateSource: EvaluatingSource {
     while index < (unsafe steps.count) {
       let step = unsafe steps[index]
       index &+= 1
-      if let filter = unsafe step.filter, unsafe try !holds(filter) { continue }
+      if let filter = unsafe step.filter, unsafe try !holds(filter, ofStep: index &- 1) { continue }
       let state = unsafe start + step.stateOffset
       if case .other = unsafe step.shape {
         if let recent = unsafe step.recent, case let value = unsafe frame[step.slot], !value.isNull,
@@ -351,8 +351,9 @@ final class AggregateSource: EvaluatingSource {
   }
 
   @inline(never)
-  private func holds(_ filter: Unmanaged<CompiledExpression>) throws(SQLError) -> Bool {
-    unsafe try filter.takeUnretainedValue().holds(frame, &context)
+  private func holds(_ filter: Unmanaged<CompiledExpression>, ofStep index: Int) throws(SQLError) -> Bool {
+    if let test = unsafe steps[index].test { return test.holds(frame) }
+    return unsafe try filter.takeUnretainedValue().holds(frame, &context)
   }
 
   @inline(never)
