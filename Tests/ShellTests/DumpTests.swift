@@ -189,7 +189,8 @@ import Testing
       "CREATE TABLE t (id small PRIMARY KEY, mood s.\"Mood\" DEFAULT 'calm', past s.\"Mood\"[], code code, net cidr)",
       "CREATE INDEX ON t (mood)", "CREATE VIEW v AS SELECT id, mood FROM t WHERE mood > 'sad'::s.\"Mood\"",
       "INSERT INTO t VALUES (DEFAULT, 'it''s', '{sad,\"it''s\"}', DEFAULT, '10/8')",
-      "INSERT INTO t VALUES (4)",
+      "INSERT INTO t VALUES (4)", "CREATE DOMAIN late AS int", "CREATE TABLE early AS SELECT 0::late AS n",
+      "ALTER DOMAIN late ADD CHECK (VALUE > 0) NOT VALID",
     ] { #expect(original.run(statement).first?.isNumber != true, "\(statement): \(original.run(statement))") }
     let dump = try original.dump()
     let copy = try Copy()

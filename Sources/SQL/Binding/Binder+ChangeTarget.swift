@@ -157,9 +157,9 @@ extension Binder {
       let shown = simple.source.alias == nil ? catalog.schema(relation.schema)?.name : nil
       var target = try below(relation, event, name, shown, slots, reads: reads, cascades: isCascaded)
       target.isOnly = target.isOnly ?? simple.source.relation.only
-      let row = target.item.row
+      let (row, rowsOf) = (target.item.row, target.item.rowsOf)
       target.item = try item(name, shown, target.item.columns, simple.source.alias)
-      target.item.row = row
+      (target.item.row, target.item.rowsOf) = (row, rowsOf)
       // Who only adds rows reads nothing of the table.
       let owner = rights
       if !reads { rights = nil }

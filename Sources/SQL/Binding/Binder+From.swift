@@ -185,7 +185,7 @@ extension Binder {
     let outerVariables = variables
     variables = nil
     defer { variables = outerVariables }
-    return view.asksInvoker ? try body() : try asOwner(of: view, body)
+    return try withRights(of: view, body)
   }
 
   func view(

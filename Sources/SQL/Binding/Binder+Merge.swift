@@ -101,10 +101,10 @@ extension Binder {
         table: merge.table.name, columns: columns, overriding: overriding, source: .defaultValues,
         position: clause.position)
       let columns = try insertColumns(insert, target)
-      use(target, columns) { $0.inserted.formUnion($1) }
+      let row = try given.map { (given) throws(SQLError) in try expandingRows(given, scope, .insert) }
+      use(target, Array(columns.prefix(max(row?.count ?? .max, 1)))) { $0.inserted.formUnion($1) }
       var values = try defaults(target.table)
-      guard let given else { return .insert(values) }
-      let row = try expandingRows(given, scope, .insert)
+      guard let row else { return .insert(values) }
       try checkCount(row.count, columns, insert, target) { row[$0].position }
       var bound: [TypedExpression?] = []
       for (column, expression) in zip(columns, row) {

@@ -35,7 +35,8 @@ extension Binder {
       insert.table, .insert, alias: insert.alias, reads: !insert.returning.isEmpty || insert.onConflict != nil)
     let table = target.table
     let columns = try insertColumns(insert, target)
-    use(target, columns) { $0.inserted.formUnion($1) }
+    use(target) { _, _ in }
+    var written = columns
     var values = try defaults(table)
     var source = LogicalPlan.oneRow
     if case .query(let query) = insert.source {
@@ -48,7 +49,9 @@ extension Binder {
         (source, given) = try insertQuery(query, columns, insert, target, scope)
       }
       try distribute(given, columns, insert, target, scope, into: &values)
+      if !given.isEmpty { written.removeLast(columns.count - given.count) }
     }
+    use(target, written) { $0.inserted.formUnion($1) }
     let names = Scope(parent: variables?.scope)
     names.commonTables = scope.commonTables
     let remover = newSlot(SQLType(.xid))

@@ -63,10 +63,10 @@ extension Binder {
     uses.select(number, of: table, rights.id)
   }
 
-  /// Calls `body` with the rights of a view's owner.
-  func asOwner<T>(of view: ViewDescriptor, _ body: () throws(SQLError) -> T) throws(SQLError) -> T {
+  /// Calls `body` with the rights that count within a view.
+  func withRights<T>(of view: ViewDescriptor, _ body: () throws(SQLError) -> T) throws(SQLError) -> T {
     guard let outer = rights else { return try body() }
-    rights = Rights(catalog.role(view.owner), catalog)
+    rights = view.asksInvoker ? invoker ?? outer : Rights(catalog.role(view.owner), catalog)
     defer { rights = outer }
     return try body()
   }

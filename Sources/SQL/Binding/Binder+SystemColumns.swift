@@ -92,6 +92,12 @@ extension Binder {
     let key = TypedExpression.column(row.key, SQLType(.bytea))
     switch name {
     case "ctid":
+      // It has the primary key in it, which a view that is written through may hide.
+      if let table = item.rowsOf.flatMap({ catalog.tables[$0] }) {
+        use(.table(table)) { $0.selected.formUnion(table.primaryKeyColumns) }
+      } else if !row.hasRowNumber {
+        return nil
+      }
       return TypedExpression(
         .call(RowIdentity.identities[row.hasRowNumber ? 1 : 0], [key]), SQLType(.tid), at: position)
     case "xmin", "synod_version":

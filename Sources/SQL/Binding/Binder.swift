@@ -47,6 +47,8 @@ package final class Binder {
   var expanding: Set<ObjectID> = []
   /// Whose rights the statement needs; nil: nobody's.
   var rights: Rights?
+  /// Who asks outside of all views, and so within those that are `security_invoker`.
+  var invoker: Rights?
   var uses = RelationUses()
   /// What `row_security` says: whether policies apply, or are an error.
   var appliesPolicies = true

@@ -247,7 +247,11 @@ extension SQLSession {
     case .view(let view):
       try require(anyOf: privileges, on: relation)
       let tables = view.dependencies.compactMap { catalog.tables[$0] }
-      if view.asksInvoker { for table in tables { try require(anyOf: privileges, on: .table(table)) } }
+      let asking = view.asksInvoker ? try rights() : Rights(catalog.role(view.owner), catalog)
+      for table in tables where !asking.isSuperuser && asking.privileges(on: .table(table)).isDisjoint(with: privileges)
+      {
+        throw Rights.denied("table", table.name)
+      }
       return tables
     default:
       let kind = relation.kindName.1

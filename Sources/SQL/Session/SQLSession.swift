@@ -450,6 +450,7 @@ package final class SQLSession {
       catalog: catalog, registry: catalog.registry(database.registry, searchPath: path), searchPath: path,
       format: textFormat, parameterTypes: parameterTypes)
     if checksRights { binder.rights = try rights() }
+    binder.invoker = binder.rights
     binder.appliesPolicies = appliesPolicies
     binder.overridesIdentity = appliesChanges
     return binder

@@ -36,8 +36,10 @@ struct TypeDefinitions {
     return found
   }
 
+  /// Those that are NOT VALID come last, behind rows that may break them.
   func constraints(needing kind: Rows) -> [String] {
-    domainConstraints.filter { rows(in: [$0.domain]) == kind }.map(\.statement)
+    domainConstraints.filter { ($0.statement.hasSuffix(" NOT VALID") ? .ofViews : rows(in: [$0.domain])) == kind }.map(
+      \.statement)
   }
 
   /// What needs no relation, each behind what it is made of.

@@ -342,6 +342,8 @@ extension DefinitionRunner {
             detail: "Table \"\(child.name)\" references \"\(table.name)\".",
             hint: "Truncate table \"\(child.name)\" at the same time, or use TRUNCATE ... CASCADE.")
         }
+        // A partition goes by the rights on its table, whose key this is as well.
+        if reference.key.parent == nil { try session.require(anyOf: .truncate, on: .table(child)) }
         notice(.successfulCompletion, "truncate cascades to table \"\(child.name)\"")
         tables.append(child)
         for own in catalog.descendants(of: child) where !tables.contains(where: { $0.id == own.id }) {

@@ -178,10 +178,10 @@ extension DefinitionRunner {
       guard let (again, noted) = try read(StoredExpression(whole), at: site) else { return stored }
       return StoredExpression(noted.writtenOut(again).changed(by: try change(reader, noted.meanings ?? Meanings())))
     }
-    // The function that makes ranges of a type has its name, and is no dependency.
-    let maker = catalog.maker(of: object)
-    for view in (maker == nil ? catalog.naming(object) : catalog.everything).queries
-    where view.dependencies.contains(object) || maker.map({ view.text.contains($0) }) ?? false {
+    // Nor of a view, where only the cast of a constant names it, or the function that makes ranges.
+    let word = catalog.type(object).map { String($0.name.prefix { $0 != "\"" }) }
+    for view in (word == nil ? near : catalog.everything).queries
+    where view.dependencies.contains(object) || word.map({ $0.isEmpty || view.text.contains($0) }) ?? false {
       guard let (query, binder) = try? read(view) else { continue }
       let changed = query.changed(
         by: try change(("view", "view \(view.name)", view.searchPath), binder.meanings ?? Meanings()))

@@ -26,6 +26,7 @@ extension DefinitionRunner {
       for (privileges, columns) in try privileges(grant, target) {
         if columns.isEmpty {
           try change(target, privileges, grant, grantees, rights, &lists)
+          if !grant.isGrant { try revoke(privileges, onColumnsOf: target, grant, grantees, rights, &lists) }
         } else {
           for column in try self.columns(columns, target) {
             try change(column, privileges, grant, grantees, rights, &lists)
@@ -239,6 +240,22 @@ extension DefinitionRunner {
       }
     }
     lists[target.key] = list
+  }
+
+  /// What is revoked on a table is revoked on each of its columns.
+  private func revoke(
+    _ privileges: Privileges, onColumnsOf target: Target, _ grant: Syntax.Grant, _ grantees: [ObjectID?],
+    _ rights: Rights,
+    _ lists: inout [AccessKey: AccessList]
+  ) throws(SQLError) {
+    let wanted = privileges.intersection(SecuredKind.column.all)
+    let names = target.table?.live.map(\.name) ?? target.view?.columns.map(\.name) ?? []
+    for column in try columns(names.map { Syntax.Name($0) }, target) where !wanted.isEmpty {
+      guard let list = try catalog().access[column.key],
+        rights.owns(target.owner) || !wanted.isDisjoint(with: list.grantable(by: rights.roles))
+      else { continue }
+      try change(column, wanted, grant, grantees, rights, &lists)
+    }
   }
 
   /// What `grantee` granted with a right to grant that he lost goes as well, or forbids it.

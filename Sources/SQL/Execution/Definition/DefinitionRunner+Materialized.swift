@@ -117,6 +117,7 @@ extension DefinitionRunner {
     let binder = try session.makeBinder()
     binder.readStored(materialized.searchPath)
     binder.rights = Rights(catalog.role(table.owner), catalog)
+    binder.invoker = binder.rights
     let plan = try SQLSession.plan(.query(materialized.query), binder, session.makePlanner(binder))
     guard plan.columns.count >= table.columns.count,
       zip(plan.columns, table.columns).allSatisfy({ $0.expression.type.id == $1.type.id })

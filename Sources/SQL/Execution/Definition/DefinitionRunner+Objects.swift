@@ -353,6 +353,9 @@ extension DefinitionRunner {
       throw SQLError(
         .undefinedColumn, "column \"\(name.name)\" of relation \"\(table.name)\" does not exist")
     }
+    guard try session.rights().owns(table.owner) else {
+      throw SQLError(.objectNotInState, "sequence must have same owner as table it is linked to")
+    }
     sequence.ownerTable = table.id
     sequence.ownerColumn = column.number
   }

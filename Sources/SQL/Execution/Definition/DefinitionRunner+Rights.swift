@@ -25,7 +25,9 @@ extension DefinitionRunner {
     case .rename(let rename):
       switch rename.kind {
       case .schema: try mustOwnSchema(rename.name.name)
-      case .role: try mustCreateRoles()
+      case .role:
+        try mustCreateRoles()
+        if let role = try catalog().role(named: rename.name.name) { try mustOutrank(role) }
       default: try mustOwn(rename.name)
       }
     case .drop(let drop):
@@ -59,6 +61,11 @@ extension DefinitionRunner {
       if try find(alter.role).id == rights.id, isPassword { return }
       try mustCreateRoles(alter.options)
       try mustOutrank(find(alter.role))
+      // With its password one could read every change.
+      if try find(alter.role).isReplication {
+        throw SQLError(
+          .insufficientPrivilege, "must be superuser to alter replication roles or change replication attribute")
+      }
     case .alterRoleSetting(let alter):
       guard let role = alter.role else { return try mustOwnDatabase() }
       guard role != .everyone else {
