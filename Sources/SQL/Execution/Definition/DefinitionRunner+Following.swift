@@ -1,7 +1,8 @@
 internal import Syntax
 internal import Values
 
-// Views and policies, the readers, keep their queries as text. Where something that they name gets another name or schema, the text is written anew:
+// Views and policies, the readers, keep their queries as text. Where something that they name gets another name or schema,
+// the text is written anew:
 //
 //   a column     gets its new name wherever the view names it. What a list shows keeps its own: `SELECT new AS old`
 //   a relation   gets its new name, and in FROM the old one as its alias: `FROM new AS old`
