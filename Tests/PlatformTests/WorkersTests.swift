@@ -17,6 +17,8 @@ import Testing
       for index in 0..<count {
         group.addTask(executorPreference: workers) {
           if gate.waiting.add(1, ordering: .relaxed).newValue == count {
+            // Later, those that have nothing to do may have ended.
+            #expect(workers.threadCount >= count)
             gate.isOpen.store(1)
             gate.isOpen.wake()
           }
@@ -27,7 +29,6 @@ import Testing
       return await group.reduce(into: Set<Int>()) { $0.insert($1) }
     }
     #expect(seen == Set(0..<count))
-    #expect(workers.threadCount >= count)
   }
 
   /// What does not block is done by the threads that there are.

@@ -342,9 +342,9 @@ import Testing
     }
     let first = try await lock("1")
     // The second is in the queue before the third comes.
-    let second = Task { @Sendable in try await lock("2") }
+    let second = Task(executorPreference: OwnThreads.shared) { @Sendable in try await lock("2") }
     #expect(try await etcd.until { try await etcd.get("job/2").count == 1 })
-    let third = Task { @Sendable in try await lock("3") }
+    let third = Task(executorPreference: OwnThreads.shared) { @Sendable in try await lock("3") }
     #expect(try await etcd.until { try await etcd.get("job/3").count == 1 })
     #expect(order.withLock { $0 } == ["1"])
     _ = try await etcd.ask("lock/unlock", ["key": first])

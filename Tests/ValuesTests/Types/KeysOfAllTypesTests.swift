@@ -11,6 +11,7 @@ import Values
     00000000-0000-0000-0000-000000000001;ff000000-0000-0000-0000-000000000000;empty;(,);[1,2);[1,3];(,2];{};{(,)};{[1,2),[4,5)}
     [2020-01-01,);a=>1;a=>2;a=>NULL;a=>1,b=>2;a:1;a:2;a:1A;a:1,2;a:1,3;abcdef;a:1 b;a b:1;a:1,2 b:1;a:1 b:1,2;a:*;a:B;!a;!!ab
     a & b;b & a;a | b;a <-> b;a <2> b;b <2> a;a <3> (b <-> c);a <-> (b <3> c);(a <-> b) <3> c;(a <2> b) & c;!(a <-> b);!a <-> b
+    23:59;7;8
     """.split(omittingEmptySubsequences: false) { $0 == ";" || $0 == "\n" }.map(String.init)
 
   private func samples(_ type: SQLType, _ arena: Arena) throws -> [Value] {
