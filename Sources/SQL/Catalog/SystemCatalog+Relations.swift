@@ -305,7 +305,6 @@ extension SystemCatalog {
 }
 
 extension SystemContext {
-
   /// pg_class.relam of an index; nil for other relations.
   fileprivate func accessMethod(_ id: ObjectID) -> Int? {
     guard case .index(let index)? = catalog.relation(id) else { return nil }

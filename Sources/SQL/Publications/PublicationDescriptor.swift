@@ -30,7 +30,6 @@ package struct PublicationDescriptor: Hashable, Sendable {
   package var members: [Member] = []
   /// All tables of these schemas, those that are yet to be made, too.
   package var schemas: [ObjectID] = []
-
 }
 
 extension PublicationDescriptor {

@@ -167,7 +167,7 @@ extension DefinitionRunner {
     for relation in doomed { try remove(relation) }
   }
 
-  private func removeForeignKey(_ key: ForeignKey, _ id: ObjectID) throws(SQLError) {
+  func removeForeignKey(_ key: ForeignKey, _ id: ObjectID) throws(SQLError) {
     guard let table = try catalog().tables[id] else { return }
     var record = table.record
     record.foreignKeys.removeAll { $0.id == key.id }
