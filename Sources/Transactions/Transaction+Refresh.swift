@@ -111,6 +111,7 @@ extension Transaction {
     conflict = nil
     unsafe footprint.truncate(to: mark.reads)
     unsafe writes.rollback(to: mark.writes)
+    emptied = EmptiedKeys()
     metadata.removeLast(metadata.count - mark.metadataCount)
     moves.removeLast(moves.count - mark.moveCount)
     unsafe statement?.repetitions += 1

@@ -39,6 +39,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   @exclusivity(unchecked) private(set) var starter: UnsafeMutableRawPointer?
   /// Where nothing is committed: see KeyGap.swift.
   @safe @exclusivity(unchecked) var gap = KeyGap()
+  @safe @exclusivity(unchecked) var emptied = EmptiedKeys()
   var metadata: [UInt8] = []
   /// See MovedKeys.swift.
   var moves: [KeyMove] = []

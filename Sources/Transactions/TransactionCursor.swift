@@ -11,6 +11,10 @@ package final class TransactionCursor {
   private let engineCursor: EngineCursor
   private let hold: SnapshotHold
   private var range: KeyRange
+  /// The part of it behind what the transaction is known to have emptied (EmptiedKeys.swift).
+  private let rest: KeyRange?
+  /// How many own keys were stepped over before the first row, and the entry of the last; nil where that tells nothing more.
+  private var emptyStart: (count: Int, entry: Int)? = (0, 0)
   private let isReverse: Bool
   private let isRemembered: Bool
   /// The last of the transaction's operations that shows.
@@ -61,9 +65,13 @@ package final class TransactionCursor {
     do throws(StorageError) {
       hold = unsafe try transaction.manager.engine.retain(snapshot: transaction.hold.unsafelyUnwrapped.version)
     } catch { throw .storage(error) }
+    rest =
+      transaction.emptied.isEmpty
+      ? nil : unsafe transaction.emptied.rest(of: range, isReverse: isReverse, hold.version, transaction.view)
     do throws(StorageError) {
       engineCursor = try transaction.manager.engine.makeCursor(
-        range, at: hold.version, direction: isReverse ? .reverse : .forward, cacheUse: cacheUse, abridged: abridged)
+        rest ?? range, at: hold.version, direction: isReverse ? .reverse : .forward, cacheUse: cacheUse,
+        abridged: abridged)
     } catch {
       transaction.manager.release(hold)
       throw .storage(error)
@@ -105,6 +113,7 @@ package final class TransactionCursor {
       finishRange()
       return false
     }
+    defer { noteEmptyStart() }
     return try nextMerged()
   }
 
@@ -167,7 +176,19 @@ package final class TransactionCursor {
         return true
       }
       isOwnConsumed = true
+      passOwn()
     }
+  }
+
+  private func passOwn() { if let count = emptyStart?.count { emptyStart = (count + 1, ownEntry) } }
+
+  private func noteEmptyStart() {
+    guard let (count, entry) = emptyStart.take(), count >= EmptiedKeys.leastSteps, passedFrom == nil,
+      mostHiddenRounds == .max,
+      transaction.state == .active, transaction.staged == nil, unsafe sequence == transaction.writes.sequence
+    else { return }
+    let key = unsafe Array(transaction.writes.entries[entry].keyBytes)
+    transaction.emptied.note(range, before: key, isReverse: isReverse, hold.version, sequence)
   }
 
   // MARK: Many at once
@@ -230,6 +251,7 @@ package final class TransactionCursor {
     self.ahead = ahead
     let limit = batchLimit
     batch.begin(limit, withKeys: withKeys)
+    defer { noteEmptyStart() }
     var rounds = 0
     while batch.room > 0, rounds < (batch.count == 0 ? mostHiddenRounds : limit) {
       rounds += 1
@@ -247,7 +269,10 @@ package final class TransactionCursor {
       isOwnConsumed = true
       // The own state of a key hides the snapshot's.
       if comparison == 0, unsafe ownKind != WriteEntry.none { aheadPosition += 1 }
-      guard ownKind == WriteBatch.Kind.put.rawValue else { continue }
+      guard ownKind == WriteBatch.Kind.put.rawValue else {
+        if batch.count == 0 { passOwn() }
+        continue
+      }
       unsafe batch.add(ownKey, ownValue)
       if staged != nil { return }
     }
@@ -383,6 +408,7 @@ package final class TransactionCursor {
 
   private func startOwn() {
     let writes = unsafe transaction.writes
+    let range = rest ?? range
     guard let bound = ownStart ?? (isReverse ? range.upper : range.lower) else {
       unsafe moveBefore(writes.index.end)
       return

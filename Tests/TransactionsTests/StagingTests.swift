@@ -162,6 +162,28 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// All are staged in one go, and each has the writes and the locks that came before it.
+  @Test func manySavepointsAreStagedAtOnce() throws {
+    let database = try Self.database()
+    let loader = try database.begin(.readCommitted)
+    var saved: [(point: Savepoint, rows: String)] = []
+    for number in 0..<12 {
+      try loader.put("k\(number % 5)", "\(number)")
+      _ = try loader.lock("l\(number)", .update, .noWait)
+      saved.append((loader.savepoint(), try loader.scan("a", "z")))
+    }
+    try loader.makeRoom()
+    #expect(try Self.stagedCount(database) > 0)
+    for (number, (point, rows)) in saved.enumerated().reversed() {
+      loader.rollback(to: point)
+      #expect(try loader.scan("a", "z") == rows)
+      let other = try database.begin(.readCommitted)
+      #expect(try (0..<12).filter { try other.lock("l\($0)", .update, .skipLocked) == .skipped } == Array(0...number))
+      other.rollback()
+    }
+    loader.rollback()
+  }
+
   /// A cursor shows what was written before it was opened, wherever that is by now.
   @Test(arguments: 1...12 as ClosedRange<UInt64>) func cursorsGoOnWhileTheirWritesMove(seed: UInt64) throws {
     var random = SeededRandomness(seed: seed)

@@ -20,21 +20,38 @@ struct StagedParts {
     newest = staged.last.version
   }
 
-  /// Stages what was written by the operations behind `first` up to `end`.
+  mutating func add(_ point: ReturnPoint) throws(TransactionError) {
+    var entries = point.entries.makeIterator()
+    try add(through: point.sequence) { entries.next() }
+  }
+
+  /// All that lies behind the last point, and all locks.
+  mutating func addRest() throws(TransactionError) {
+    let writes = unsafe transaction.writes
+    var position = unsafe writes.index.start
+    unsafe try add(through: writes.sequence) {
+      guard unsafe !writes.index.isEnd(position) else { return nil }
+      unsafe writes.fetchAhead(of: position)
+      defer { position = unsafe writes.index.after(position) }
+      return unsafe (Int(writes.index.identifier(at: position)), true)
+    }
+  }
+
+  /// Stages what was written by the operations that are not staged yet, up to `end`.
   ///
-  /// - Parameter wasLocked: whether the lock of an entry that they did not write is staged as well.
-  mutating func add(after first: UInt64, through end: UInt64, wasLocked: (Int) -> Bool) throws(TransactionError) {
+  /// - Parameter next: entries in the order of their keys, and whether the lock of one that they did not write is staged as well.
+  private mutating func add(through end: UInt64, _ next: () -> (identifier: Int, wasLocked: Bool)?)
+    throws(TransactionError)
+  {
+    let first = staged.last.sequence
     let writes = unsafe transaction.writes
     for index in unsafe 0..<writes.ranges.count {
       let range = unsafe writes.ranges[index]
       guard unsafe range.sequence > first && range.sequence <= end else { continue }
       unsafe try delete(KeyRange(lower: Array(range.startBytes), upper: Array(range.endBytes)))
     }
-    var position = unsafe writes.index.start
     var last: UnsafeRawBufferPointer?
-    while unsafe !writes.index.isEnd(position) {
-      unsafe writes.fetchAhead(of: position)
-      let identifier = unsafe Int(writes.index.identifier(at: position))
+    while let (identifier, wasLocked) = next() {
       let entry = unsafe writes.entries.pointer(identifier)
       let key = unsafe entry.pointee.keyBytes
       if let greatest = unsafe last, unsafe StagedWrites.space(greatest) != StagedWrites.space(key) {
@@ -48,11 +65,10 @@ struct StagedParts {
           unsafe try put(key, change.kind, strength, change.value)
           unsafe entry.pointee.stagedStrength = strength
         }
-      } else if unsafe strength != entry.pointee.stagedStrength, wasLocked(identifier) {
+      } else if unsafe strength != entry.pointee.stagedStrength, wasLocked {
         unsafe try putLock(key, strength)
         unsafe entry.pointee.stagedStrength = strength
       }
-      position = unsafe writes.index.after(position)
     }
     if let last = unsafe last { unsafe staged.noteKey(last) }
     try commit()

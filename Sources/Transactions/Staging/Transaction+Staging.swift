@@ -53,30 +53,10 @@ extension Transaction {
       unsafe writes.forgetStaged()
     }
     staged.isTorn = true
-    let places = savepoints.isEmpty ? [] : placesInClaim
-    for end in pointsToReturnTo(after: staged.last.sequence) {
-      // A return to a savepoint leaves what is staged for it, so that must have the locks that were taken before.
-      let count = savepoints.first { $0.writes.sequence == end }?.locks.claimedCount
-      try parts.add(after: staged.last.sequence, through: end) { entry in count.map { places[entry] < $0 } ?? false }
-    }
-    try parts.add(after: staged.last.sequence, through: unsafe writes.sequence) { _ in true }
+    for point in pointsToReturnTo(after: staged.last.sequence) { try parts.add(point) }
+    try parts.addRest()
     staged.isTorn = false
     giveBackMemory(staged)
-  }
-
-  /// For each entry how many were claimed before it; -1 for those that were not, since the last staging.
-  private var placesInClaim: [Int] {
-    var places = unsafe [Int](repeating: -1, count: writes.entries.count)
-    guard let claim else { return places }
-    for place in unsafe 0..<claim.taken.count { unsafe places[Int(claim.taken[place])] = place }
-    return places
-  }
-
-  /// The operations up to which savepoints, views and cursors show what was written, in order; without the last one.
-  private func pointsToReturnTo(after first: UInt64) -> [UInt64] {
-    var points = Set(savepoints.map(\.writes.sequence))
-    for index in unsafe 0..<writes.shown.count { unsafe points.insert(writes.shown[index]) }
-    return points.filter { unsafe $0 > first && $0 < writes.sequence }.sorted()
   }
 
   /// All is staged: begins with an empty write set. Keys whose locks have nodes in the lock table stay.

@@ -137,6 +137,7 @@ extension Transaction {
   /// Notes a value.
   @inline(__always)
   private func put(_ entry: Int, _ value: UnsafeRawBufferPointer) {
+    if !emptied.isEmpty { unsafe emptied.notePut(writes.entries[entry].keyBytes) }
     if unsafe arena.sizeBytes < Self.largeArenaSizeBytes {
       unsafe writes.put(entry, value, &arena)
     } else {
@@ -149,7 +150,8 @@ extension Transaction {
   private func `defer`(
     _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, _ kind: WriteBatch.Kind
   ) -> Bool {
-    unsafe writes.defer(key, value, kind, &arena, &values, from: manager.options.deferringThreshold)
+    if !emptied.isEmpty, kind == .put { unsafe emptied.notePut(key) }
+    return unsafe writes.defer(key, value, kind, &arena, &values, from: manager.options.deferringThreshold)
   }
 
   private static let largeArenaSizeBytes = 1 << 20

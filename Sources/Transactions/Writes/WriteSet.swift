@@ -467,6 +467,17 @@ struct WriteSet {
     return nil
   }
 
+  /// The operations behind `first` of which the entry's states are kept, the newest first.
+  func forEachOperation(on identifier: Int, after first: UInt64, _ body: (UInt64) -> Void) {
+    var (sequence, older) = unsafe (entries[identifier].sequence, entries[identifier].older)
+    while sequence > first {
+      body(sequence)
+      guard unsafe older >= undoBase else { return }
+      let record = unsafe undo[Int(older - undoBase)]
+      (sequence, older) = unsafe (record.sequence, record.older)
+    }
+  }
+
   /// The write set that goes on when everything in this one is staged: empty, but for the range deletions.
   func successor(_ arena: inout Arena) -> WriteSet {
     unsafe assert(deferred.isEmpty)
