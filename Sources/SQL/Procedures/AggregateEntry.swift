@@ -97,6 +97,22 @@ enum AggregateEntry {
       }
     }
     let (start, extra) = (first, body.finalTakesAll ? arguments.count : 0)
+    @Sendable func finish(_ value: Value, _ context: inout EvaluationContext) throws(SQLError) -> Value {
+      guard let final else { return value }
+      if final.isStrict, value.isNull || extra > 0 { return .null }
+      let all = ValueBuffer(extra + 1)
+      all[0] = value
+      for index in 0..<extra { all[index + 1] = .null }
+      return try final.body(all.arguments, &context)
+    }
+    // The usual recipe for a median would copy its array for each row.
+    if step.name == "array_append", step.routine == 0, body.start ?? "{}" == "{}", type.domain == 0,
+      let element = type.element
+    {
+      return .gathering(name, element, result.id, routine: id.rawValue) { (array, context) throws(SQLError) in
+        try finish(array.isNull ? start.value(in: context.arena) : array, &context)
+      }
+    }
     return AggregateFunction.folding(
       name, arguments.map(\.id), result.id, strict: step.isStrict, start: State(), routine: id.rawValue,
       { (state, given, context) throws(SQLError) in
@@ -116,13 +132,7 @@ enum AggregateEntry {
         try state.held.hold(try step.body(all.arguments, &context), context.stateArena)
       },
       finish: { (state, context) throws(SQLError) in
-        let value = state.hasBegun ? state.held.value : start.value(in: context.arena)
-        guard let final else { return value }
-        if final.isStrict, value.isNull || extra > 0 { return .null }
-        let all = ValueBuffer(extra + 1)
-        all[0] = value
-        for index in 0..<extra { all[index + 1] = .null }
-        return try final.body(all.arguments, &context)
+        try finish(state.hasBegun ? state.held.value : start.value(in: context.arena), &context)
       })
   }
 }

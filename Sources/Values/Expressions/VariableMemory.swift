@@ -47,7 +47,7 @@ internal import Syntax
   func put(
     _ element: Value, _ storage: StorageClass, at subscripts: Arguments, in slot: Int, _ array: inout Value
   ) throws(SQLError) -> Bool {
-    guard !element.isNull, let home = homes[slot], array.kind == .bytes, case var bytes = array.bytes,
+    guard let home = homes[slot], array.kind == .bytes, case var bytes = array.bytes,
       bytes.count >= 16, Int(bytes[4]) == max(subscripts.count, 1), home.isLast(bytes)
     else { return false }
     let (dimensions, hasNull) = (Int(bytes[4]), bytes[5] != 0)
@@ -59,7 +59,10 @@ internal import Syntax
         if subscripts[dimension].isNull { return false }
         place = Int(subscripts[dimension].int) - Int(bytes.load(12 + 8 * dimension, as: Int32.self))
       }
-      guard place >= 0, place < length || place == length && dimensions == 1 && !hasNull else { return false }
+      if dimensions == 1, place > length || place == length && (hasNull || element.isNull) {
+        return try putWithNulls(element, storage, at: place, home, slot, &array)
+      }
+      guard !element.isNull, place >= 0, place < length || place == length && dimensions == 1 else { return false }
       (count, index) = (count * length, index * length + place)
     }
     guard index < ArrayBuilder.elementLimit else { return false }
@@ -85,6 +88,47 @@ internal import Syntax
       let others = bytes[bitmap + index / 8] & ~(1 << UInt8(index & 7))
       unsafe start.storeBytes(of: others, toByteOffset: bitmap + index / 8, as: UInt8.self)
     }
+    array = Value(bytes)
+    return true
+  }
+
+  /// Behind the last element of one dimension, where that leaves the array with a null: all between them are null, too.
+  private func putWithNulls(
+    _ element: Value, _ storage: StorageClass, at index: Int, _ home: Arena, _ slot: Int, _ array: inout Value
+  ) throws(SQLError) -> Bool {
+    let old = array.bytes
+    let (count, size) = (Int(old.load(8, as: Int32.self)), storage.fixedSize ?? 4)
+    let own = element.isNull || storage.fixedSize != nil ? nil : storage == .numeric ? packed(element) : element.bytes
+    let (oldBody, body) = (16 + (old[5] == 0 ? 0 : (count + 7) / 8), 16 + (index + 8) / 8)
+    let (oldData, data) = (oldBody + size * count, body + size * (index + 1))
+    let (dataCount, more) = (old.count - oldData, data - oldData + (own?.count ?? 0))
+    // A far leap is made anew, within the statement's bounds.
+    guard index - count < 1024, index < ArrayBuilder.elementLimit, old.count + more < 1 << 30,
+      Int(old.load(12, as: Int32.self)) + index < Int32.max, element.kind != .bytes || !old.overlaps(element.bytes)
+    else { return false }
+    let bytes = try longer(old, by: more, home, slot)
+    let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
+    unsafe (start + data).copyMemory(from: start + oldData, byteCount: dataCount)
+    if body > oldBody { unsafe (start + body).copyMemory(from: start + oldBody, byteCount: size * count) }
+    for empty in [oldBody..<body, body + size * count..<data] {
+      unsafe (start + empty.lowerBound).initializeMemory(as: UInt8.self, repeating: 0, count: empty.count)
+    }
+    for place in count...index {
+      let isNull = place < index || element.isNull
+      if isNull {
+        unsafe start.storeBytes(
+          of: bytes[16 + place / 8] | 1 << UInt8(place & 7), toByteOffset: 16 + place / 8, as: UInt8.self)
+      }
+      if storage.fixedSize == nil {
+        let end = UInt32(dataCount + (isNull ? 0 : own?.count ?? 0))
+        unsafe start.storeBytes(of: end.littleEndian, toByteOffset: body + 4 * place, as: UInt32.self)
+      } else if !isNull {
+        unsafe RowLayout.store(element, storage, at: start + body + size * place)
+      }
+    }
+    if let own { unsafe (start + data + dataCount).copyMemory(from: own.start, byteCount: own.count) }
+    unsafe start.storeBytes(of: 1, toByteOffset: 5, as: UInt8.self)
+    unsafe start.storeBytes(of: Int32(index + 1).littleEndian, toByteOffset: 8, as: Int32.self)
     array = Value(bytes)
     return true
   }

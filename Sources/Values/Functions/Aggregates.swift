@@ -231,12 +231,7 @@ extension AggregateFunction {
   }
 
   static func array(_ element: TypeID, _ array: TypeID) -> AggregateFunction {
-    typed(
-      "array_agg", [element], array, strict: false, start: GrowingValues(),
-      { (s, a, c) throws(SQLError) in try s.append(a[0].copied(into: c.stateArena), c.stateArena) },
-      finish: { (s, c) throws(SQLError) in
-        s.count == 0 ? .null : try ArrayBuilder.make(s.values, element: element, c.arena)
-      })
+    gathering("array_agg", element, array) { array, _ in array }
   }
 
   static func arrayOfArrays(_ type: SQLType) -> AggregateFunction {

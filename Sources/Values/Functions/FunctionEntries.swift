@@ -216,6 +216,19 @@ package protocol SetIterator: AnyObject {
 }
 
 extension AggregateFunction {
+  /// - Parameter finish: is given the array of all values; null without any.
+  package static func gathering(
+    _ name: String, _ element: TypeID, _ result: TypeID, routine: UInt32 = 0,
+    finish: @escaping @Sendable (Value, inout EvaluationContext) throws(SQLError) -> Value
+  ) -> AggregateFunction {
+    typed(
+      name, [element], result, strict: false, start: GrowingValues(), routine: routine,
+      { (s, a, c) throws(SQLError) in try s.append(a[0].copied(into: c.stateArena), c.stateArena) },
+      finish: { (s, c) throws(SQLError) in
+        try finish(s.count == 0 ? .null : try ArrayBuilder.make(s.values, element: element, c.arena), &c)
+      })
+  }
+
   /// An aggregate from outside of this module: its state is one value.
   package static func folding<S: BitwiseCopyable & Sendable>(
     _ name: String, _ arguments: [TypeID], _ result: TypeID, strict: Bool, start: S, routine: UInt32,

@@ -119,7 +119,7 @@ package struct RecordView {
   }
 
   /// The field's name, if the record says one.
-  func name(_ index: Int) -> String? {
+  package func name(_ index: Int) -> String? {
     guard bytes[1] & RecordView.hasNames != 0, count > 0 else { return nil }
     var place = 4 + 8 * count + end(count - 1)
     for _ in 0..<index where place < bytes.count { place += 1 + Int(bytes[place]) }
