@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -92,11 +93,36 @@ extension Binder {
     let arguments = try best.inputs.map { (source) throws(SQLError) in
       switch source {
       case .given(let index): given[index]
-      case .left(let value):
-        try storedExpression { () throws(SQLError) in try bind(value, Scope(parent: nil), .defaultValue) }
+      case .left(let value): try bind(default: value)
       }
     }
     return (arguments, Set(fitting.filter { $0.inputs == best.inputs }.map(\.routine.id.rawValue)))
+  }
+
+  /// A call with the defaults of its last parameters: they are computed with the caller's rights and settings, and a strict
+  /// function is not called where one is null. Those of variadic and polymorphic routines are left to the call itself;
+  /// so are those of immutable ones, of whose calls indexes are made.
+  func withDefaults(_ call: ResolvedCall, _ name: String, at position: Int?) -> ResolvedCall {
+    let number = call.function.routine
+    guard number != 0, meanings == nil, !StackGuard.isLow, let routine = catalog.routine(ObjectID(number)),
+      case let inputs = routine.inputs,
+      inputs.count > call.arguments.count, !routine.isPolymorphic, routine.volatility != .immutable,
+      inputs.last?.mode != .variadic,
+      expanding.insert(routine.id).inserted
+    else { return call }
+    defer { expanding.remove(routine.id) }
+    var arguments = call.arguments
+    for input in inputs[arguments.count...] {
+      guard let tree = input.defaultValue?.tree,
+        let value = try? resolver.assigned(bind(default: tree), to: input.type.unmodified)
+      else { return call }
+      arguments.append(value.withoutPositions)
+    }
+    return (try? resolver.call(name, arguments, among: [number], at: position)) ?? call
+  }
+
+  private func bind(default value: Syntax.Expression) throws(SQLError) -> TypedExpression {
+    try storedExpression { () throws(SQLError) in try bind(value, Scope(parent: nil), .defaultValue) }
   }
 }
 

@@ -55,7 +55,7 @@ extension Binder {
     if fitting.isEmpty { fitting = candidates.compactMap { Arrangement(call, $0) } }
     if let (arguments, among) = try arranged(given, by: fitting) {
       do throws(SQLError) {
-        let resolved = try resolver.call(key, arguments, among: among, at: position)
+        let resolved = try withDefaults(resolver.call(key, arguments, among: among, at: position), key, at: position)
         let id = ObjectID(resolved.function.routine)
         if case .scalar(let entry) = resolved.function, let routine = catalog.callable(id),
           let arrangement = fitting.first(where: { $0.routine.id == id })

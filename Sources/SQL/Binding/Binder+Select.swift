@@ -335,7 +335,7 @@ extension Binder {
     if let n = try ordinal(syntax, parts.outputs.count, .groupBy) {
       output = n
     } else if case .column(let names) = syntax.kind, names.count == 1,
-      try scope.column(names[0], at: syntax.position) == nil
+      try scope.namespace.columns.named(names[0], at: syntax.position) == nil
     {
       // A column of FROM comes before an output's name here: the other way round than in ORDER BY, as in PostgreSQL.
       output = parts.outputs.firstIndex { $0.name == names[0] }

@@ -43,7 +43,7 @@ package final class Binder {
   var columnsUsed: [ObjectID: Set<Int>]?
   /// Tables whose primary key lets a GROUP BY use their other columns.
   var keysUsed: Set<ObjectID> = []
-  /// Views being expanded, against endless recursion.
+  /// Views, policies and defaults of routines being expanded, against endless recursion.
   var expanding: Set<ObjectID> = []
   /// Whose rights the statement needs; nil: nobody's.
   var rights: Rights?

@@ -376,7 +376,9 @@ extension Binder {
       throw SQLError(
         .datatypeMismatch, "VARIADIC argument must be an array", position: last.position ?? position)
     }
-    do throws(SQLError) { return try resolver.call(name, arguments, among: among, at: position) } catch {
+    do throws(SQLError) {
+      return try withDefaults(resolver.call(name, arguments, among: among, at: position), name, at: position)
+    } catch {
       guard isStored, call.name.parts.count == 1, name.hasPrefix(Binder.builtInPrefix),
         error.state == .undefinedFunction,
         let schema = searchPath.first(where: { resolver.registry.hasFunction("\($0).\(call.name.name)") })

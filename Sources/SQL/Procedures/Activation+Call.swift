@@ -51,7 +51,7 @@ extension Activation {
       self.location = location
       evaluator.arena.reset()
       let isLast = index == statements.count - 1
-      if case .expression = piece.fragment.content {
+      guard case .statement(let prepared) = try plan(piece) else {
         let (value, type) = try self.value(piece)
         if rows != nil {
           try add([value], [type])
@@ -62,7 +62,7 @@ extension Activation {
         }
         continue
       }
-      guard case .statement(let prepared) = try plan(piece), let statement = prepared.statement else { continue }
+      guard let statement = prepared.statement else { continue }
       switch statement {
       case .query, .insert, .update, .delete, .merge: break
       default:

@@ -22,16 +22,17 @@ extension Activation {
   }
 
   /// The fields of a value that is a row.
-  func row(_ value: Value, _ type: SQLType) throws(SQLError) -> (values: [Value], names: [String], types: [SQLType]) {
+  func row(_ value: Value, _ type: SQLType) throws(SQLError) -> RecordFields {
     let view = try RecordView(value.bytes)
     defer { withExtendedLifetime(view) {} }
     guard let attributes = TypeScope.attributes(type.id) else {
       let values = try view.values.map { $0.copied(into: evaluator.arena) }
-      return (values, (0..<view.count).map { "f\($0 + 1)" }, view.types)
+      return RecordFields(
+        values: values, names: (0..<view.count).map { view.name($0) ?? "f\($0 + 1)" }, types: view.types)
     }
     var values: [Value] = []
     for index in attributes.indices { values.append(try view.value(index)) }
-    return (values, attributes.map(\.name), attributes.map(\.type))
+    return RecordFields(values: values, names: attributes.map(\.name), types: attributes.map(\.type), type: type.base)
   }
 
   // MARK: Parts

@@ -76,7 +76,7 @@ extension Activation {
   }
 
   /// RETURN of a trigger's record: NEW of a DELETE and OLD of an INSERT are NULL.
-  func give(_ record: Int) { if record != emptyRecord { returnedRecord = record } }
+  func give(_ record: Int) { if !isNull(record) { returnedRecord = record } }
 
   private func run(_ computation: Computation) throws(SQLError) -> Flow {
     switch try end(of: computation) {
@@ -211,6 +211,9 @@ private struct ComputationMaker {
 
   private mutating func assign(_ target: Step.Target, _ piece: Piece) throws {
     let (slot, type) = try place(target)
+    if case .field(let record, _) = target.place {
+      try compiler.store(.bool(true), in: activation.shape(record).assignedSlot)
+    }
     guard let part = target.parts.first else { return try compiler.store(value(piece, type), in: slot) }
     guard case .element(let places) = part, type.isArray, type.domain == 0, let element = type.element else {
       throw NotComputed()
@@ -306,19 +309,19 @@ private struct ComputationMaker {
       default: false
       }
     }
-    if isApart { throw NotComputed() }
-    if value.callsRoutines { callsRoutines = true }
+    if isApart || activation.needsSnapshot(value) { throw NotComputed() }
+    if value.callsRoutines() { callsRoutines = true }
     return value
   }
 }
 
 extension TypedExpression {
   /// Whether it calls functions of the user's, but for those that are compiled in their place.
-  fileprivate var callsRoutines: Bool {
+  func callsRoutines(_ counts: (Volatility) -> Bool = { _ in true }) -> Bool {
     contains { node in
       switch node.node {
       case .call(let function, _), .cast(_, .function(let function)):
-        function.routine != 0 && function.inlined?.callsRoutines ?? true
+        function.routine != 0 && function.inlined?.callsRoutines(counts) ?? counts(function.volatility)
       default: false
       }
     }

@@ -5,16 +5,30 @@ internal import Values
 
 extension Activation {
   /// What the piece was made into, for the catalog of now and the records as they are.
-  func plan(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind {
-    let epoch = session.routineEpoch.number
-    for plan in piece.plans where plan.epoch == epoch && areSame(piece.records, plan.shapes) { return plan.kind }
-    let kind: PiecePlan.Kind
-    do throws(SQLError) { kind = try make(piece) } catch { throw explained(error, piece) }
-    let shapes = piece.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }
-    if piece.plans.count >= 8 { piece.plans.removeFirst() }
-    piece.plans.append(PiecePlan(epoch, shapes, kind))
-    return kind
+  func plan(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind { try kept(piece).kind }
+
+  /// The same for one that is evaluated at once.
+  private func begin(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind {
+    let plan = try kept(piece)
+    if plan.takesSnapshot { try session.beginReading(isVolatile: true) }
+    return plan.kind
   }
+
+  private func kept(_ piece: Piece) throws(SQLError) -> PiecePlan {
+    let epoch = session.routineEpoch.number
+    for plan in piece.plans where plan.epoch == epoch && areSame(piece.records, plan.shapes) { return plan }
+    let kind: PiecePlan.Kind
+    var takesSnapshot = false
+    do throws(SQLError) { kind = try make(piece, &takesSnapshot) } catch { throw explained(error, piece) }
+    let shapes = piece.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }
+    let plan = PiecePlan(epoch, shapes, kind, takesSnapshot: takesSnapshot)
+    if piece.plans.count >= 8 { piece.plans.removeFirst() }
+    piece.plans.append(plan)
+    return plan
+  }
+
+  /// A stable function reads what its caller does. A volatile caller may have waited for a lock since its last snapshot.
+  func needsSnapshot(_ value: TypedExpression) -> Bool { program.isVolatile && value.callsRoutines { $0 == .stable } }
 
   /// Whether the records look as they did when something was planned.
   func areSame(_ records: [Int], _ known: [RecordShape?]) -> Bool {
@@ -32,17 +46,18 @@ extension Activation {
     let words = piece.fragment.words
     var seen: Set<String> = []
     var next: NameLevel? = piece.level
-    func columns(_ record: Int) -> [(name: String, slot: Int, type: SQLType)]? {
-      guard record < shapes.count, let shape = shapes[record] else { return nil }
-      return shape.names.indices.map { (shape.names[$0], shape.base + $0, shape.types[$0]) }
-    }
+    func shape(_ record: Int) -> RecordShape? { record < shapes.count ? shapes[record] : nil }
     while let level = next {
       let known = level.variables.filter { words.contains($0.key) }
       for (name, variable) in known where !seen.contains(name) {
         switch variable.place {
         case .slot(let slot): names.add(name, slot: slot, variable.type)
         case .record(let record):
-          if let columns = columns(record) { names.add(name, in: nil, columns, rowType: variable.type) }
+          if let shape = shape(record) {
+            names.add(name, in: nil, shape, declared: variable.type)
+          } else if case .expression = piece.fragment.content {
+            names.add(unassigned: name)
+          }
         }
       }
       seen.formUnion(known.keys)
@@ -54,7 +69,7 @@ extension Activation {
             scalars.append((name, slot, variable.type))
             names.addFields(of: name, in: label, slot: slot, variable.type)
           case .record(let record):
-            if let columns = columns(record) { names.add(name, in: label, columns, rowType: variable.type) }
+            if let shape = shape(record) { names.add(name, in: label, shape, declared: variable.type) }
           }
         }
         names.add(label, in: nil, scalars)
@@ -64,7 +79,7 @@ extension Activation {
     return names
   }
 
-  private func make(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind {
+  private func make(_ piece: Piece, _ takesSnapshot: inout Bool) throws(SQLError) -> PiecePlan.Kind {
     let names = names(piece)
     guard case .expression(let tree) = piece.fragment.content else {
       guard case .statement(let statement) = piece.fragment.content else { preconditionFailure("a piece is SQL") }
@@ -72,8 +87,10 @@ extension Activation {
     }
     let binder = try session.makeBinder(parameterTypes: program.slotTypes)
     guard let bound = try bind(tree, names, binder) else {
-      return .statement(prepared(.query(query(of: tree, binder.resolver.registry)), piece.fragment.text, names))
+      let select = Syntax.Select(targets: [Syntax.Target(expression: tree)])
+      return .statement(prepared(.query(Syntax.Query(body: .select(select))), piece.fragment.text, names))
     }
+    takesSnapshot = needsSnapshot(bound)
     if piece.wanted == nil, bound.type.id == .record || bound.isRow, let fields = binder.fields(of: bound) {
       var parts: [TypedExpression] = []
       for field in fields { parts.append(try binder.resolver.settle(field.value).withoutPositions) }
@@ -115,26 +132,15 @@ extension Activation {
     return unsafe value.withoutPositions.folded(&evaluator.context)
   }
 
-  /// `SELECT expression`; of a function that returns a record, its columns.
-  private func query(of tree: Syntax.Expression, _ registry: FunctionRegistry) -> Syntax.Query {
-    var select = Syntax.Select()
-    if case .function(let call) = tree.kind,
-      registry.functions(named: call.name.parts.joined(separator: ".")).sets.contains(where: { $0.columns.count > 1 })
-    {
-      select.targets = [Syntax.Target(expression: Syntax.Expression(.star([])))]
-      select.from = [.function(Syntax.FunctionReference(tree))]
-    } else {
-      select.targets = [Syntax.Target(expression: tree)]
-    }
-    return Syntax.Query(body: .select(select))
-  }
+  /// They are those of a trigger's own function, not of what that calls.
+  var transitionTables: [String: SetFunction] { program.trigger == nil ? [:] : session.transitionTables }
 
   private func prepared(
     _ statement: Syntax.Statement, _ text: String, _ names: VariableNames
   ) -> PreparedStatement {
     let prepared = PreparedStatement(text: text, statement: statement, position: 0, parameterTypes: program.slotTypes)
     prepared.variables = names
-    prepared.transitions = session.transitionTables
+    prepared.transitions = transitionTables
     return prepared
   }
 
@@ -168,7 +174,7 @@ extension Activation {
 
   /// The value of an expression; it lives until the step is done.
   func value(_ piece: Piece) throws(SQLError) -> (value: Value, type: SQLType) {
-    switch try plan(piece) {
+    switch try begin(piece) {
     case .value(let expression):
       return (unsafe try expression.evaluate(row: values.pointer, &evaluator.context), expression.type)
     case .fields(let parts, let names, let types, let type, let isMissable):
@@ -176,7 +182,7 @@ extension Activation {
       for index in parts.indices {
         fields[index] = unsafe try parts[index].evaluate(row: values.pointer, &evaluator.context)
       }
-      if isMissable, parts.indices.allSatisfy({ fields[$0].isNull }) { return (.null, type) }
+      if isMissable, piece.records.allSatisfy(isNull) { return (.null, type) }
       let known = type.id == .record ? RecordView.names(names) : []
       return (try TypeCodec.makeRecord(fields.arguments, types, evaluator.arena, names: known), type)
     case .statement(let prepared):
@@ -184,10 +190,7 @@ extension Activation {
       let columns: [ColumnDescription]
       do throws(SQLError) {
         columns = unsafe try firstRow(prepared, limit: 2) { (row) throws(SQLError) in
-          guard found == nil else {
-            throw SQLError(
-              .cardinalityViolation, "query \"\(piece.fragment.text)\" returned more than one row")
-          }
+          guard found == nil else { throw Activation.severalRows(piece) }
           found = unsafe row.first?.copied(into: self.evaluator.arena) ?? .null
         }
       } catch { throw Activation.attributed(error, to: piece.fragment.text, isExpression: true) }
@@ -200,37 +203,43 @@ extension Activation {
     }
   }
 
+  private static func severalRows(_ piece: Piece) -> SQLError {
+    SQLError(.cardinalityViolation, "query \"\(piece.fragment.text)\" returned more than one row")
+  }
+
   /// Whether a condition is true: neither false nor null.
   func holds(_ piece: Piece) throws(SQLError) -> Bool {
-    if case .value(let expression) = try plan(piece) {
+    if case .value(let expression) = try begin(piece) {
       return unsafe try expression.evaluate(row: values.pointer, &evaluator.context).isTrue
     }
     return try value(piece).value.isTrue
   }
 
   /// The value of a record as its fields; for a scalar that, as the only one.
-  func row(_ piece: Piece) throws(SQLError) -> (values: [Value], names: [String], types: [SQLType])? {
-    switch try plan(piece) {
-    case .fields(let parts, let names, let types, _, _):
+  func row(_ piece: Piece) throws(SQLError) -> RecordFields? {
+    switch try begin(piece) {
+    case .fields(let parts, let names, let types, let type, let isMissable):
       var values: [Value] = []
       for part in parts { unsafe values.append(try part.evaluate(row: self.values.pointer, &evaluator.context)) }
-      return (values, names, types)
+      return RecordFields(
+        values: values, names: names, types: types, type: type, isNull: isMissable && piece.records.allSatisfy(isNull))
     case .value(let expression):
       let value = unsafe try expression.evaluate(row: values.pointer, &evaluator.context)
       if value.isNull { return nil }
       if expression.type.id.isRecord { return try row(value, expression.type) }
-      return ([value], ["?column?"], [expression.type])
+      return RecordFields(values: [value], names: ["?column?"], types: [expression.type])
     case .statement(let prepared):
       var found: [Value]?
-      let columns = unsafe try firstRow(prepared, limit: 1) { (row) throws(SQLError) in
-        if found == nil { found = unsafe row.map { $0.copied(into: self.evaluator.arena) } }
+      let columns = unsafe try firstRow(prepared, limit: 2) { (row) throws(SQLError) in
+        guard found == nil else { throw Activation.severalRows(piece) }
+        found = unsafe row.map { $0.copied(into: self.evaluator.arena) }
       }
       guard let found else { return nil }
       // One value that is a row is that row.
       if found.count == 1, columns[0].type.id.isRecord {
         return found[0].isNull ? nil : try row(found[0], columns[0].type)
       }
-      return (found, columns.map(\.name), columns.map(\.type))
+      return RecordFields(values: found, names: columns.map(\.name), types: columns.map(\.type))
     }
   }
 
@@ -302,6 +311,7 @@ extension Resolver {
       return try coerce(value, to: type, .assignment)
     }
     let text = TypedExpression(.cast(value, .viaText), SQLType(type.id), at: value.position)
+    if type.domain != 0 { return try coerce(text, to: type, .assignment) }
     guard type.modifier >= 0 else { return text }
     return TypedExpression(.cast(text, .modifier(explicit: false)), type, at: value.position)
   }

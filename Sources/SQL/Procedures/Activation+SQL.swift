@@ -39,7 +39,7 @@ extension Activation {
         runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
       }
       guard let into else { return try runForEffect(runner, statement, isDynamic: isDynamic, arguments) }
-      try run(runner, statement, into, arguments)
+      try run(runner, statement, into, isDynamic: isDynamic, arguments)
       if !isDynamic { setFound(rowCount > 0) }
     } catch { throw Activation.attributed(prepared.placed(error), to: text) }
   }
@@ -79,7 +79,8 @@ extension Activation {
   private func countRows(in tag: String) { rowCount = Int64(tag.split(separator: " ").last ?? "0") ?? 0 }
 
   private func run(
-    _ runner: StatementRunner, _ statement: Syntax.Statement, _ into: Step.IntoStep, _ arguments: [Datum]?
+    _ runner: StatementRunner, _ statement: Syntax.Statement, _ into: Step.IntoStep, isDynamic: Bool,
+    _ arguments: [Datum]?
   ) throws(SQLError) {
     var isQuery = false
     if case .query = statement { isQuery = true }
@@ -92,14 +93,15 @@ extension Activation {
       count += 1
       if count == 1 {
         for index in 0..<first.count { first[index] = unsafe row[index].copied(into: evaluator.arena) }
-      } else if into.isStrict || !isQuery {
+      } else if into.isStrict || !(isQuery || isDynamic) {
         throw SQLError(
           SQLState(rawValue: "P0003"), "query returned more than one row",
           hint: "Make sure the query returns a single row, or use LIMIT 1.")
       }
     }
     let lent = arguments == nil ? values : nil
-    if isQuery, runner.canBeStepped {
+    // EXECUTE runs to the end, and counts all rows.
+    if isQuery, !isDynamic, runner.canBeStepped {
       defer { runner.close() }
       try runner.open(session, arguments ?? [], lending: lent)
       while count < (into.isStrict ? 2 : 1), try runner.next() { try unsafe take(runner.output.buffer) }
@@ -107,7 +109,7 @@ extension Activation {
       _ = unsafe try runner.run(session, arguments ?? [], lending: lent, take)
     }
     if count == 0, into.isStrict { throw SQLError(SQLState(rawValue: "P0002"), "query returned no rows") }
-    rowCount = Int64(min(count, 1))
+    rowCount = Int64(isDynamic ? count : min(count, 1))
     let names = runner.columns.map(\.name)
     unsafe try assignRow(into.targets, count > 0 ? first.buffer : nil, names, runner.columns.map(\.type))
   }
@@ -142,7 +144,7 @@ extension Activation {
     let bound = try binder.procedure(call.call, given)
     let inputs = ValueBuffer(bound.arguments.count)
     for (index, argument) in bound.arguments.enumerated() {
-      if case .given(let place) = bound.arrangement.inputs[index], let value = computed[place] {
+      if case .given(let place)? = bound.arrangement.inputs.dropFirst(index).first, let value = computed[place] {
         inputs[index] = try convert(value, given[place].type, argument.type)
       } else {
         let compiled = try CompiledExpression(argument.withoutPositions)
@@ -180,7 +182,7 @@ extension Activation {
       arguments.append(Datum(value))
     }
     // Beside a trigger's transition tables a text may mean something else.
-    let key = session.transitionTables.isEmpty ? RepeatedStatements.Key(text: text, types: types) : nil
+    let key = transitionTables.isEmpty ? RepeatedStatements.Key(text: text, types: types) : nil
     if let key, let known = session.dynamicStatements.find(key, settings: session.settings.meaning) {
       return ([known], arguments)
     }
@@ -196,7 +198,7 @@ extension Activation {
       let all = (parsed.isEmpty ? [nil] : parsed.map(\.statement)).map {
         PreparedStatement(text: text, statement: $0, position: 0, parameterTypes: types)
       }
-      for statement in all { statement.transitions = session.transitionTables }
+      for statement in all { statement.transitions = transitionTables }
       guard parsed.count == 1 else { return (all, arguments) }
       all[0].dynamicKey = key
       if key != nil, types.isEmpty, text.utf8.count <= RepeatedStatements.longestText, parsed[0].parameterCount == 0 {

@@ -62,12 +62,12 @@ extension Activation {
       return isExit ? .exit(label) : .next(label)
     case .give(let piece): return try give(piece)
     case .giveRecord(let record):
-      if program.trigger != nil { give(record) } else { returned = try fields(record) }
+      if program.trigger != nil { give(record) } else { returned = fields(record) }
       return .returned
     case .giveNext(let piece): try giveNext(piece)
     case .giveNextRecord(let record):
-      let (values, names, types) = try fields(record)
-      try add(values, types, names)
+      let row = fields(record)
+      try add(row?.values ?? [], row?.types ?? [], row?.names ?? [])
     case .giveQuery(let source): try giveQuery(source)
     case .raise(let raise): try self.raise(raise)
     case .check(let condition, let message):
@@ -97,9 +97,7 @@ extension Activation {
       let row = try self.row(piece)
       guard let row else { return try assign(target, .null, .unknown) }
       if row.types.count == 1, row.names[0] == "?column?" { return try assign(target, row.values[0], row.types[0]) }
-      return unsafe try row.values.withUnsafeBufferPointerThrowing { (values) throws(SQLError) in
-        unsafe try assignRecord(record, values, row.names, row.types)
-      }
+      return try assign(record, row)
     }
     let (value, type) = try self.value(piece)
     try assign(target, value, type)
@@ -239,9 +237,9 @@ extension Activation {
     let types = columns.map(\.type)
     var count = 0
     defer { setFound(count > 0) }
-    while let row = try rows.row(count + 1) {
+    while let row = try rows.row((cursor?.position ?? count) + 1) {
       count += 1
-      if let cursor { cursor.position = count }
+      cursor?.position += 1
       unsafe try assignRow(targets, UnsafeBufferPointer(start: row.pointer, count: types.count), names, types)
       if let flow = try round(label, steps) { return flow }
     }
@@ -288,7 +286,9 @@ extension Activation {
       withExtendedLifetime(kept) {}
     }
     while place < view.count {
-      if slice == 0 {
+      if slice == 0, targets.count > 1 {
+        try assign(fieldsOf: view.value(place), SQLType(element), to: targets)
+      } else if slice == 0 {
         try assign(targets[0], try view.value(place), SQLType(element))
       } else {
         var parts: [Value] = []
@@ -305,14 +305,26 @@ extension Activation {
     return .on
   }
 
+  private func assign(fieldsOf value: Value, _ type: SQLType, to targets: [Step.Target]) throws(SQLError) {
+    if value.isNull { return unsafe try assignRow(targets, nil, [], []) }
+    guard type.id.isRecord else {
+      throw SQLError(.datatypeMismatch, "cannot assign non-composite value to a row variable")
+    }
+    let row = try self.row(value, type)
+    unsafe try row.values.withUnsafeBufferPointerThrowing { (values) throws(SQLError) in
+      unsafe try assignRow(targets, values, row.names, row.types)
+    }
+  }
+
   // MARK: RETURN
 
   private func give(_ piece: Piece?) throws(SQLError) -> Flow {
     guard let piece else { return .returned }
     if program.trigger != nil || !program.columns.isEmpty {
       // NULL of a trigger: the row is passed over.
-      guard let row = try row(piece) else { return .returned }
-      returned = (row.values.map { $0.copied(into: resultArena) }, row.names, row.types)
+      guard var row = try row(piece), !row.isNull else { return .returned }
+      row.values = row.values.map { $0.copied(into: resultArena) }
+      returned = row
       return .returned
     }
     let (value, type) = try self.value(piece)

@@ -35,11 +35,9 @@ final class Activation {
   @safe @exclusivity(unchecked) var result = Value.null
   let resultArena = Arena(initialBytes: 64)
   /// The record that RETURN gave.
-  @safe @exclusivity(unchecked) var returned: (values: [Value], names: [String], types: [SQLType])?
+  @safe @exclusivity(unchecked) var returned: RecordFields?
   /// The record variable that a trigger's RETURN named: its fields are still there.
   @safe @exclusivity(unchecked) var returnedRecord: Int?
-  /// Of a trigger's NEW and OLD, the one that is not there.
-  @safe @exclusivity(unchecked) var emptyRecord: Int?
   /// The rows of a function that returns a set.
   @safe @exclusivity(unchecked) var rows: KeptRows?
 
@@ -48,7 +46,7 @@ final class Activation {
     unsafe owningSession = session
     values = ValueBuffer(program.slotTypes.count)
     memory = VariableMemory(count: program.slotTypes.count)
-    shapes = program.records.map(\.fixed)
+    shapes = program.records.map { $0.fixed?.missable }
     state = try ExecutionState(try session.emptyPlan(), services: session)
     evaluator = EvaluatingSource(state)
     lend()
@@ -71,9 +69,7 @@ final class Activation {
 
   /// After a step that may have begun another transaction, or changed how values are read and printed.
   func renew() {
-    let isOver =
-      unsafe state.transaction !== session.transaction || state.settingsGeneration != session.settings.generation
-    guard isOver, session.transaction != nil else { return }
+    guard !state.isBegun(session), session.transaction != nil else { return }
     state.begin(session, [])
     evaluator.refresh()
   }
@@ -86,7 +82,7 @@ final class Activation {
     evaluator.arena.reset()
     resultArena.reset()
     (result, rowCount) = (.null, 0)
-    (returned, returnedRecord, rows, emptyRecord) = (nil, nil, nil, nil)
+    (returned, returnedRecord, rows) = (nil, nil, nil)
     if !handled.isEmpty { handled = [] }
   }
 
@@ -106,12 +102,32 @@ final class Activation {
   func lend(_ slot: Int, _ value: Value) { values[slot] = value }
 
   /// Gives a record its columns; the values are null or what they were.
-  func setShape(_ record: Int, _ names: [String], _ types: [SQLType]) throws(SQLError) -> RecordShape {
-    let shape = try program.shape(record, names, types)
+  func setShape(_ record: Int, _ names: [String], _ types: [SQLType], of type: SQLType = .record) throws(SQLError)
+    -> RecordShape
+  {
+    let shape = try program.shape(record, names, types, of: type)
     if values.count < program.slotTypes.count { grow() }
     while shapes.count <= record { shapes.append(program.records[shapes.count].fixed) }
     shapes[record] = shape
     return shape
+  }
+
+  /// Says whether a trigger has this row; gives the first of its slots.
+  func setRow(_ record: Int, isThere: Bool) throws(SQLError) -> Int {
+    let shape = try self.shape(record)
+    if shape.isMissable == isThere { shapes[record] = isThere ? program.records[record].fixed : shape.missable }
+    return shape.base
+  }
+
+  private func setNull(_ record: Int) {
+    guard let shape = shapes[record] else { return }
+    for slot in shape.base...shape.assignedSlot { values[slot] = .null }
+    shapes[record] = shape.missable
+  }
+
+  func isNull(_ record: Int) -> Bool {
+    guard record < shapes.count, let shape = shapes[record] else { return true }
+    return shape.isMissable && values[shape.assignedSlot].isNull
   }
 
   func shape(_ record: Int) throws(SQLError) -> RecordShape {
@@ -155,18 +171,12 @@ final class Activation {
     case .variable(let variable):
       guard case .slot(let own) = variable.place else {
         guard case .record(let record) = variable.place else { return }
-        if !value.isNull, type.id.isRecord {
-          let row = try self.row(value, type)
-          return unsafe try row.values.withUnsafeBufferPointerThrowing { (values) throws(SQLError) in
-            unsafe try assignRecord(record, values, row.names, row.types)
-          }
-        }
+        if !value.isNull, type.id.isRecord { return try assign(record, row(value, type)) }
         guard value.isNull else {
           throw SQLError(
             .datatypeMismatch, "cannot assign non-composite value to a record variable")
         }
-        if let shape = shapes[record] { for index in shape.types.indices { values[shape.base + index] = .null } }
-        return
+        return setNull(record)
       }
       if target.parts.isEmpty { try checkNull(variable, value) }
       (slot, wanted) = (own, variable.type)
@@ -175,6 +185,7 @@ final class Activation {
       guard let index = shape.names.firstIndex(of: name) else {
         throw SQLError(.undefinedColumn, "record \"\(program.records[record].name)\" has no field \"\(name)\"")
       }
+      lend(shape.assignedSlot, Value(true))
       (slot, wanted) = (shape.base + index, shape.types[index])
     }
     store(slot, try put(value, type, at: target.parts[...], in: values[slot], wanted, target))
@@ -187,8 +198,7 @@ final class Activation {
     if targets.count == 1, case .variable(let variable) = targets[0].place, targets[0].parts.isEmpty {
       if case .record(let record) = variable.place { return unsafe try assignRecord(record, row, names, types) }
       if case .slot(let slot) = variable.place, variable.type.id.isComposite {
-        guard let row = unsafe row else { return store(slot, .null) }
-        return store(slot, try composite(unsafe Array(row), types, variable.type))
+        return store(slot, try composite(unsafe row.map { unsafe Array($0) } ?? [], types, variable.type))
       }
     }
     for (index, target) in targets.enumerated() {
@@ -197,20 +207,28 @@ final class Activation {
     }
   }
 
-  func assignRecord(
-    _ record: Int, _ row: UnsafeBufferPointer<Value>?, _ names: [String], _ types: [SQLType]
+  func assign(_ record: Int, _ row: RecordFields) throws(SQLError) {
+    unsafe try row.values.withUnsafeBufferPointerThrowing { (values) throws(SQLError) in
+      unsafe try assignRecord(record, values, row.names, row.types, of: row.type)
+    }
+    if row.isNull { setNull(record) }
+  }
+
+  private func assignRecord(
+    _ record: Int, _ row: UnsafeBufferPointer<Value>?, _ names: [String], _ types: [SQLType], of type: SQLType = .record
   ) throws(SQLError) {
-    let shape = try setShape(record, names, types)
+    let shape = try setShape(record, names, types, of: type)
     for index in shape.types.indices {
       let value = unsafe index < types.count ? row?[index] ?? .null : .null
       store(shape.base + index, index < types.count ? try convert(value, types[index], shape.types[index]) : .null)
     }
   }
 
-  /// The values of a record now.
-  func fields(_ record: Int) throws(SQLError) -> (values: [Value], names: [String], types: [SQLType]) {
-    let shape = try self.shape(record)
-    return (shape.types.indices.map { values[shape.base + $0] }, shape.names, shape.types)
+  /// The values of a record now; nil where it is NULL.
+  func fields(_ record: Int) -> RecordFields? {
+    guard !isNull(record), let shape = shapes[record] else { return nil }
+    return RecordFields(
+      values: shape.types.indices.map { values[shape.base + $0] }, names: shape.names, types: shape.types)
   }
 
   // MARK: Errors

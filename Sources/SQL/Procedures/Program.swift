@@ -36,14 +36,31 @@ final class Variable {
 final class RecordShape {
   let names: [String]
   let types: [SQLType]
+  /// The composite type of the value that it was given, if that had one.
+  let type: SQLType
   let base: Int
+  /// The same slots while the record was given NULL, which it is until a field is assigned. Nil of that one itself.
+  private let unset: RecordShape?
+  /// Behind those of the fields: not null once one of them was assigned.
+  var assignedSlot: Int { base + types.count }
+  var missable: RecordShape { unset ?? self }
+  var isMissable: Bool { unset == nil }
 
-  init(_ names: [String], _ types: [SQLType], base: Int) {
-    self.names = names
-    self.types = types
-    self.base = base
+  init(_ names: [String], _ types: [SQLType], of type: SQLType, base: Int, isMissable: Bool = false) {
+    (self.names, self.types, self.type, self.base) = (names, types, type, base)
+    unset = isMissable ? nil : RecordShape(names, types, of: type, base: base, isMissable: true)
   }
   func slot(of name: String) -> Int? { names.firstIndex(of: name).map { base + $0 } }
+}
+
+/// A record's value, taken apart.
+struct RecordFields {
+  var values: [Value]
+  var names: [String]
+  var types: [SQLType]
+  var type = SQLType.record
+  /// Whether the record itself is NULL, and not only its fields are.
+  var isNull = false
 }
 
 /// A record variable.
@@ -160,25 +177,27 @@ final class Program {
     return records.count - 1
   }
 
-  private func makeShape(_ names: [String], _ types: [SQLType]) -> RecordShape {
-    let shape = RecordShape(names, types, base: slotTypes.count)
-    slotTypes += types
+  private func makeShape(_ names: [String], _ types: [SQLType], of type: SQLType = .record) -> RecordShape {
+    let shape = RecordShape(names, types, of: type, base: slotTypes.count)
+    slotTypes += types + [.bool]
     return shape
   }
 
   /// The slots of a record for these columns.
   ///
   /// - Throws: `programLimit` where a record had very many shapes.
-  func shape(_ record: Int, _ names: [String], _ types: [SQLType]) throws(SQLError) -> RecordShape {
+  func shape(_ record: Int, _ names: [String], _ types: [SQLType], of type: SQLType) throws(SQLError) -> RecordShape {
     let variable = records[record]
     if let fixed = variable.fixed { return fixed }
-    if let known = variable.shapes.last(where: { $0.names == names && $0.types == types }) { return known }
+    if let known = variable.shapes.last(where: { $0.names == names && $0.types == types && $0.type == type }) {
+      return known
+    }
     guard slotTypes.count + types.count < 60_000 else {
       throw SQLError(
         .programLimit, "record \"\(variable.name)\" has had too many different structures",
         hint: "Use several variables, or reconnect.")
     }
-    let shape = makeShape(names, types)
+    let shape = makeShape(names, types, of: type)
     variable.shapes.append(shape)
     return shape
   }
@@ -215,7 +234,7 @@ final class PiecePlan {
   enum Kind {
     /// An expression over the slots.
     case value(CompiledExpression)
-    /// A row whose fields are known; `of` is its own type. One that `isMissable` is null where all fields are.
+    /// A row whose fields are known; `of` is its own type. One that `isMissable` is a record that may be NULL.
     case fields([CompiledExpression], names: [String], types: [SQLType], of: SQLType, isMissable: Bool)
     case statement(PreparedStatement)
   }
@@ -223,8 +242,11 @@ final class PiecePlan {
   let epoch: Int
   let shapes: [RecordShape?]
   let kind: Kind
+  /// Whether it is an expression that takes a snapshot, as a statement does.
+  let takesSnapshot: Bool
 
-  init(_ epoch: Int, _ shapes: [RecordShape?], _ kind: Kind) {
+  init(_ epoch: Int, _ shapes: [RecordShape?], _ kind: Kind, takesSnapshot: Bool) {
+    self.takesSnapshot = takesSnapshot
     self.epoch = epoch
     self.shapes = shapes
     self.kind = kind

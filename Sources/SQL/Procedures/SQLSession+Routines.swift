@@ -37,6 +37,8 @@ struct RoutineState {
   /// What the call under way has SET without LOCAL.
   var lastingSettings: Set<String> = []
   var cursorNumber = 0
+  /// How many keys `emptyInPlace` has deleted of each storage.
+  var emptiedKeys: [ObjectID: Int] = [:]
   /// What the triggers' functions that run can read of their statement.
   var transitions: [(tables: [String: SetFunction], rows: [String: KeptRows])] = []
   var termination = Termination()
@@ -164,6 +166,11 @@ extension SQLSession {
         hint: "Run the statement outside of functions.")
     }
     if let statement = prepared.statement { try checkInner(statement, isVolatile: isVolatile) }
+    try beginReading(isVolatile: isVolatile)
+  }
+
+  /// Before a statement of a function, and before an expression that may read tables.
+  func beginReading(isVolatile: Bool) throws(SQLError) {
     stepAside()
     if isVolatile, transaction?.isolation == .readCommitted { try freshSnapshot() }
     hasRun = true
@@ -197,6 +204,7 @@ extension SQLSession {
       try innerControl(control)
       return nil
     case .vacuum(let vacuum) where !vacuum.isVacuum: break
+    case .reindex(let reindex) where !reindex.concurrently && (reindex.kind == .index || reindex.kind == .table): break
     case .vacuum, .reindex, .checkpoint, .discard:
       throw SQLError(
         .featureNotSupported, "this statement cannot be executed from a function",

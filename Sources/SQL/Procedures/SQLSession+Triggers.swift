@@ -14,7 +14,9 @@ extension SQLSession {
       return known.isEmpty ? nil : known
     }
     let made = try TableTriggers(table, try makeBinder(checksRights: false), role: role)
-    if tableTriggers.count > 256 { tableTriggers.removeAll() }
+    if tableTriggers.values.first?.catalog !== catalog { tableTriggers.removeAll() }
+    // One at a time: rows may go to hundreds of partitions in turn.
+    if tableTriggers.count > 1000, let some = tableTriggers.keys.randomElement() { tableTriggers[some] = nil }
     tableTriggers[table.id] = made
     return made.isEmpty ? nil : made
   }
@@ -113,15 +115,15 @@ extension Activation {
       throw SQLError(
         SQLState(rawValue: "39P01"), "function \(program.title) is no trigger function")
     }
-    emptyRecord = new == nil ? names.new : old == nil ? names.old : nil
-    if let new { try lend(names.new, new, table) }
-    if let old { try lend(names.old, old, table) }
+    try lend(names.new, new, table)
+    try lend(names.old, old, table)
     let told = try trigger.told(names.scalars, event)
     for (index, slot) in names.slots.enumerated() { lend(slot, told[index]) }
   }
 
-  private func lend(_ record: Int, _ row: ValueBuffer, _ table: TableDescriptor) throws(SQLError) {
-    let base = try shape(record).base
+  private func lend(_ record: Int, _ row: ValueBuffer?, _ table: TableDescriptor) throws(SQLError) {
+    let base = try setRow(record, isThere: row != nil)
+    guard let row else { return }
     for (index, place) in table.livePlaces.enumerated() { lend(base + index, row[place]) }
   }
 

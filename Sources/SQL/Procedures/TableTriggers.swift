@@ -187,10 +187,11 @@ final class PreparedTrigger {
     case "tg_table_schema": return Value(arena.copy(catalog.schema(table.schema)?.name ?? ""))
     case "tg_nargs": return Value(Int64(trigger.arguments.count))
     default:
+      if trigger.arguments.isEmpty { return .null }
       // Counted from 0.
       let texts = trigger.arguments.map { Value(arena.copy($0)) }
       return try ArrayBuilder.make(
-        texts, element: .text, dimensions: texts.isEmpty ? [] : [(length: texts.count, lowerBound: 0)], arena)
+        texts, element: .text, dimensions: [(length: texts.count, lowerBound: 0)], arena)
     }
   }
 }

@@ -32,14 +32,23 @@ struct VariableNames {
 
   mutating func add(
     _ name: String, in label: String?, _ columns: [(name: String, slot: Int, type: SQLType)],
-    rowType: SQLType = .record
+    rowType: SQLType = .record, isMissable: Bool = false
   ) {
     let columns = columns.map { ScopeColumn(name: $0.name, expression: VariableNames.expression($0.slot, $0.type)) }
     var item = RangeItem(alias: name, schema: label, columns: columns)
     (item.rowType, item.needsSchema) = (rowType, label != nil)
-    // OLD of an INSERT, and what nothing was assigned to.
-    item.isMissable = true
+    item.isMissable = isMissable
     scope.namespace.items.append(item)
+  }
+
+  mutating func add(_ name: String, in label: String?, _ shape: RecordShape, declared: SQLType) {
+    let columns = shape.names.indices.map { (shape.names[$0], shape.base + $0, shape.types[$0]) }
+    add(name, in: label, columns, rowType: declared.id == .record ? shape.type : declared, isMissable: shape.isMissable)
+  }
+
+  /// A record that was never assigned: it is NULL, and has no fields.
+  mutating func add(unassigned name: String) {
+    scope.namespace.items.append(RangeItem(alias: name, schema: nil, columns: [], whole: .constant(.null, .record)))
   }
 
   private static func expression(_ slot: Int, _ type: SQLType) -> TypedExpression {

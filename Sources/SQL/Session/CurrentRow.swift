@@ -60,7 +60,8 @@ extension SQLSession {
         state, "cursor \"\(name)\" is not a simply updatable scan of table \"\(relation)\"",
         hint: "Declare it FOR UPDATE, over this table alone.")
     }
-    guard cursor.position >= 1, cursor.position <= cursor.rows.count, let row = try cursor.rows.row(cursor.position)
+    guard cursor.position >= 1, cursor.position <= cursor.rows.count,
+      let row = try cursor.rows.row(again: cursor.position)
     else { throw SQLError(state, "cursor \"\(name)\" is not positioned on a row") }
     return row[cursor.columns.count + place].copied(into: arena)
   }

@@ -112,6 +112,12 @@ final class CursorRows {
     return loaded
   }
 
+  /// The same, and the row that was read last also where none are kept.
+  func row(again place: Int) throws(SQLError) -> ValueBuffer? {
+    if let stream, place == count, kept == nil { return stream.row }
+    return try row(place)
+  }
+
   /// Computes what is missing up to row `place`; false if there are fewer.
   func advance(to place: Int) throws(SQLError) -> Bool {
     while count < place {

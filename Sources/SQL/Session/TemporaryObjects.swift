@@ -202,6 +202,30 @@ extension SQLSession {
     if !dropped.isEmpty { try definition.dropAll(dropped, cascade: true, isSilent: true) }
   }
 
+  /// TRUNCATE of a small temporary table, in a function: a new storage would have all its statements planned anew in each round of
+  /// a loop. Scans step over deleted keys, so after a thousand it gets one all the same.
+  ///
+  /// - Returns: whether the table was emptied.
+  func emptyInPlace(_ table: TableDescriptor, _ transaction: Transaction) throws(SQLError) -> Bool {
+    guard routines.depth > 0, table.schema == .temporarySchema else { return false }
+    if routines.emptiedKeys.count > 64 { routines.emptiedKeys = [:] }
+    let before = routines.emptiedKeys.removeValue(forKey: table.storage) ?? 0
+    return try sqlErrors { () throws(TransactionError) in
+      var keys: [[UInt8]] = []
+      for storage in [table.storage] + table.secondaryIndexes.map(\.storage) {
+        let cursor = try transaction.cursor(KeySpace.range(storage), isRemembered: false)
+        defer { cursor.close() }
+        while try cursor.next() {
+          guard before + keys.count < 1000 else { return false }
+          keys.append(unsafe Array(cursor.key))
+        }
+      }
+      for key in keys { try transaction.delete(key) }
+      routines.emptiedKeys[table.storage] = before + keys.count
+      return true
+    }
+  }
+
   private func hasRows(_ table: TableDescriptor, _ transaction: Transaction) throws(SQLError) -> Bool {
     try sqlErrors { () throws(TransactionError) in
       let cursor = try transaction.cursor(KeySpace.range(table.storage), isRemembered: false)

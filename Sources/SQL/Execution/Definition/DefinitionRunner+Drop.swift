@@ -360,8 +360,11 @@ extension DefinitionRunner {
     }
     for table in tables { try lockForRemoval(table, for: "TRUNCATE") }
     let owned = truncate.restartIdentity ? tables.flatMap { catalog.sequences(of: $0.id) } : []
-    try apply { changes throws(SQLError) in
-      for table in tables { try renewStorage(of: table, restarting: owned, &changes) }
+    while owned.isEmpty, let last = tables.last, try session.emptyInPlace(last, transaction) { tables.removeLast() }
+    if !tables.isEmpty {
+      try apply { changes throws(SQLError) in
+        for table in tables { try renewStorage(of: table, restarting: owned, &changes) }
+      }
     }
     for table in tables {
       try deleteAll(table.storage)
