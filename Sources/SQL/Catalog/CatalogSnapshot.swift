@@ -45,6 +45,7 @@ package final class CatalogSnapshot: Sendable {
   let registries: Mutex<KnownRegistries>
   /// Of the tables with partitions or children that were asked for.
   let families = Mutex<[ObjectID: TableFamily]>([:])
+  let knownMemberships = Mutex<[MembershipKey: Set<ObjectID>]>([:])
   private let schemasByName: [String: SchemaDescriptor]
 
   package var tables: SharedMap<ObjectID, TableDescriptor> { relations.tables }

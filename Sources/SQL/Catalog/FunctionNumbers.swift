@@ -133,12 +133,13 @@ enum FunctionNumbers {
   /// - Throws: undefined_function (42883), ambiguous_function (42725).
   static func number(named name: String) throws(SQLError) -> Int {
     if let known = TypeFunctions.entries.first(where: { $0.name == name }) { return known.number }
-    let found = all.filter { $0.name == name }
+    let found = byName[name] ?? []
     guard found.count <= 1 else { throw SQLError(.ambiguousFunction, "more than one function named \"\(name)\"") }
     guard let entry = found.first else { throw SQLError(.undefinedFunction, "function \"\(name)\" does not exist") }
     return entry.number
   }
 
+  private static let byName = Dictionary(grouping: all, by: \.name)
   private static let bySignature: [Signature: Int] = {
     var numbers: [Signature: Int] = [:]
     for entry in all { numbers[Signature(name: entry.name, arguments: entry.arguments)] = entry.number }

@@ -1,3 +1,4 @@
+internal import Synchronization
 internal import Syntax
 package import Values
 
@@ -34,8 +35,28 @@ extension CatalogSnapshot {
   /// The roles of users, and the predefined ones.
   package var allRoles: [RoleDescriptor] { (roles + PredefinedRole.all).sorted { $0.id < $1.id } }
 
-  /// The roles that `role` is a member of, directly or not, itself included.
+  struct MembershipKey: Hashable {
+    let role: ObjectID
+    let inheritedOnly: Bool
+  }
+
+  /// The roles that `role` is a member of, directly or not, itself included. Many are kept: who may become any tenant has
+  /// thousands, and is asked at each SET ROLE.
   func memberships(_ role: RoleDescriptor, inheritedOnly: Bool) -> Set<ObjectID> {
+    // One that is being changed is not this catalog's.
+    guard !role.memberOf.isEmpty, let own = self.role(role.id), own.memberOf == role.memberOf,
+      own.inherits == role.inherits
+    else {
+      return findMemberships(role, inheritedOnly: inheritedOnly)
+    }
+    let key = MembershipKey(role: role.id, inheritedOnly: inheritedOnly)
+    if let known = knownMemberships.withLock({ $0[key] }) { return known }
+    let found = findMemberships(role, inheritedOnly: inheritedOnly)
+    if found.count > 8 { knownMemberships.withLock { if $0.count < 256 { $0[key] = found } } }
+    return found
+  }
+
+  private func findMemberships(_ role: RoleDescriptor, inheritedOnly: Bool) -> Set<ObjectID> {
     var found: Set<ObjectID> = [role.id]
     var open = [role]
     while let next = open.popLast() {

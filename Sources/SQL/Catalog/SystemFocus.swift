@@ -64,7 +64,7 @@ extension SystemRelation {
     "pg_proc": ["oid", "proname", "pronamespace"], "pg_rewrite": ["oid", "ev_class"], "pg_sequence": ["seqrelid"],
     "pg_sequences": ["schemaname", "sequencename"], "pg_stat_user_tables": ["relid", "schemaname", "relname"],
     "pg_tables": ["schemaname", "tablename"], "pg_trigger": ["oid", "tgrelid", "tgname"],
-    "pg_type": ["oid", "typname"],
+    "pg_type": ["oid", "typname"], "pg_largeobject_metadata": ["oid"],
     "pg_views": ["schemaname", "viewname"], "columns": ofTables, "tables": ofTables, "views": ofTables,
     "constraint_column_usage": ofConstraints.union(["table_name"]), "key_column_usage": ofConstraints.union(ofTables),
     "referential_constraints": ofConstraints, "table_constraints": ofConstraints.union(ofTables),

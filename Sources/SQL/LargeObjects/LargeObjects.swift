@@ -18,7 +18,7 @@ extension SystemCatalog {
   static let largeObjectRelation = make(
     2995, "pg_largeobject_metadata", "oid oid, lomowner oid, lomacl text[]"
   ) { context throws(SQLError) in
-    try (context.largeObjects?.all() ?? []).map { [oid($0.id), oid($0.owner), .null] }
+    try (context.largeObjects?.all(only: context.focus?.number) ?? []).map { [oid($0.id), oid($0.owner), .null] }
   }
 }
 
@@ -38,6 +38,7 @@ extension KeySpace {
 final class LargeObjects: @unchecked Sendable {
   // Unchecked: used by the session's thread alone.
   static let pageSizeBytes = 16 << 10
+  private static let mostPagesDeletedSingly = 32
   /// PostgreSQL's.
   static let largestSizeBytes: Int64 = 1 << 42
 
@@ -105,7 +106,8 @@ final class LargeObjects: @unchecked Sendable {
   }
 
   /// All that there are, in the order of their numbers.
-  func all() throws(SQLError) -> [(id: ObjectID, owner: ObjectID)] {
+  func all(only id: ObjectID? = nil) throws(SQLError) -> [(id: ObjectID, owner: ObjectID)] {
+    if let id { return try header(of: id).map { [(id, $0.owner)] } ?? [] }
     var found: [(id: ObjectID, owner: ObjectID)] = []
     var next: UInt32? = 0
     while let from = next {
@@ -191,10 +193,13 @@ final class LargeObjects: @unchecked Sendable {
       }
     }
     guard let first = pages.first else { return }
-    // As one: an object may have many millions of pages that were never written.
+    // An object may have many millions of pages that were never written. But all who write look through the locks of ranges.
     let end = KeySpace.largeObject(id, page: pages.upperBound)
     try writing { (transaction) throws(TransactionError) in
-      try transaction.deleteRange(KeySpace.largeObject(id, page: first), end)
+      guard pages.count <= Self.mostPagesDeletedSingly else {
+        return try transaction.deleteRange(KeySpace.largeObject(id, page: first), end)
+      }
+      for page in pages { try transaction.delete(KeySpace.largeObject(id, page: page)) }
     }
   }
 

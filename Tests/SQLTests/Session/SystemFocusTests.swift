@@ -15,7 +15,8 @@ import Values
     CREATE MATERIALIZED VIEW m AS SELECT * FROM s.v; CREATE SEQUENCE s.numbers; CREATE TEMP TABLE own (id serial);
     CREATE FUNCTION s.abs() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
     CREATE TRIGGER t BEFORE INSERT ON parts FOR EACH ROW EXECUTE FUNCTION s.abs();
-    COMMENT ON TABLE t IS 'all'; COMMENT ON COLUMN t.n IS 'one'; COMMENT ON TYPE mood IS 'how'
+    COMMENT ON TABLE t IS 'all'; COMMENT ON COLUMN t.n IS 'one'; COMMENT ON TYPE mood IS 'how';
+    SELECT lo_create(0), lo_create(0)
     """
 
   @Test func eachValueFindsAllOfItsRows() throws {
