@@ -110,7 +110,7 @@ extension TypedExpression {
   }
 
   /// Whether it may be computed any number of times.
-  fileprivate var isRepeatable: Bool {
+  var isRepeatable: Bool {
     if SteadyValue.isKept(self) { return true }
     switch node {
     case .constant, .parameter, .column, .row, .field, .array, .coalesce, .cast(_, .relabel): break

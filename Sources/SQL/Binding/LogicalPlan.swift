@@ -147,6 +147,8 @@ package struct AggregateNode: Sendable {
   package var aggregates: [AggregateItem]
   /// GROUPING(): the slot gets the bit mask of these keys in the set at hand.
   package var groupings: [(keys: [Int], slot: FrameSlot)] = []
+  /// Planned: so many of the last keys follow from those before them, and are neither hashed nor compared.
+  package var dependentKeyCount = 0
   /// Planned: the slots of the input that keys and aggregates read.
   package var saved: [FrameSlot] = []
   /// Planned: whether the input gives the same rows when it is read again, and nothing else happens.

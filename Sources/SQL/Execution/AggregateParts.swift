@@ -103,11 +103,11 @@ final class AggregateRunner {
   /// Of an ordered-set aggregate that is given no rows: the state of an earlier one, which has its values.
   let valuesOffset: Int?
 
-  init(_ item: AggregateItem, stateOffset: Int, valuesOffset: Int? = nil) throws(SQLError) {
+  init(_ item: AggregateItem, _ state: ExecutionState, stateOffset: Int, valuesOffset: Int? = nil) throws(SQLError) {
     let call = item.call
     function = call.function
-    arguments = try compile(call.aggregatedArguments)
-    filter = try call.filter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
+    arguments = try state.compile(call.aggregatedArguments)
+    filter = try call.filter.map { (f) throws(SQLError) in try state.compile(condition: f) }
     if let condition = call.filter {
       let arena = Arena(initialBytes: 64)
       (test, testArena) = (ColumnTest(condition, arena), arena)

@@ -20,6 +20,8 @@ final class AggregateSource: EvaluatingSource {
   private let strategy: AggregateStrategy
   private let keys: [CompiledExpression]
   private let keyOrders: [ValueOrder]
+  /// Those that tell groups apart.
+  private let decidingKeys: Range<Int>
   private let keySlots: [FrameSlot]
   /// The slots of the input in which a group's row lies, too.
   private let sharedSlots: [FrameSlot]
@@ -63,8 +65,9 @@ final class AggregateSource: EvaluatingSource {
     self.input = input
     self.node = node
     self.strategy = strategy
-    keys = try compile(node.keys.map(\.expression))
+    keys = try state.compile(node.keys.map(\.expression))
     keyOrders = node.keys.map { ValueOrder($0.expression.type.id)! }
+    decidingKeys = 0..<node.keys.count - node.dependentKeyCount
     keySlots = node.keys.map(\.slot)
     sharedSlots = keySlots + node.aggregates.map(\.slot).filter(node.saved.contains)
     var runners: [AggregateRunner] = []
@@ -72,12 +75,12 @@ final class AggregateSource: EvaluatingSource {
     var offset = 0
     for (index, item) in node.aggregates.enumerated() {
       if let same = node.aggregates[..<index].firstIndex(where: { $0.call.sharesState(with: item.call) }) {
-        runners.append(try AggregateRunner(item, stateOffset: runners[same].stateOffset))
+        runners.append(try AggregateRunner(item, state, stateOffset: runners[same].stateOffset))
         continue
       }
       let sorter = node.aggregates[..<index].firstIndex { $0.call.sharesValues(with: item.call) }
       runners.append(
-        try AggregateRunner(item, stateOffset: offset, valuesOffset: sorter.map { runners[$0].stateOffset }))
+        try AggregateRunner(item, state, stateOffset: offset, valuesOffset: sorter.map { runners[$0].stateOffset }))
       if sorter == nil { adding.append(runners[index]) }
       offset += (max(item.call.function.stateSize, 1) + 15) & ~15
     }
@@ -162,7 +165,7 @@ final class AggregateSource: EvaluatingSource {
   private func hash(_ set: Int) -> UInt64 {
     var hash = UInt64(set)
     guard hasSets else {
-      for index in keyOrders.indices { hash = ValueOrder.mix(hash ^ keyOrders[index].hashWithNull(keyValues[index])) }
+      for index in decidingKeys { hash = ValueOrder.mix(hash ^ keyOrders[index].hashWithNull(keyValues[index])) }
       return hash
     }
     for place in setStarts[set]..<setStarts[set + 1] { hash &+= unsafe keyHashes[setKeys[place]] }
@@ -295,7 +298,7 @@ final class AggregateSource: EvaluatingSource {
       for place in setStarts[set]..<setStarts[set + 1] where !isEqual(group, key: setKeys[place]) { return false }
       return true
     }
-    for index in keyOrders.indices where !isEqual(group, key: index) { return false }
+    for index in decidingKeys where !isEqual(group, key: index) { return false }
     return true
   }
 

@@ -27,7 +27,7 @@ final class DistinctSource: EvaluatingSource {
     self.input = input
     self.saved = saved
     self.keys = isSorted ? [] : try compile(keys)
-    run = isSorted ? try KeyRun(keys.map { SortKey($0) }) : nil
+    run = isSorted ? try KeyRun(keys.map { SortKey($0) }, state) : nil
     seen = RowSet(keys.map(\.type), limitBytes: state.services.workMemoryBytes)
     values = ValueBuffer(keys.count)
     row = ValueBuffer(max(saved.count, 1))

@@ -4,11 +4,14 @@ internal import Values
 /// `x = ANY (array)`, `x <> ALL (array)` and `x IN ($1, $2, …)` of what is the same for all rows: where many rows
 /// ask, its elements are hashed, once in an execution.
 final class ElementSet: @unchecked Sendable {
-  // Unchecked: it is called by the condition of one operator, which one thread at a time runs.
+  // Unchecked: it is called by an expression of one operator, which one thread at a time runs.
   private let array: CompiledExpression
   private let type: SQLType
   private let probe = ValueBuffer(1)
   private var generation = -1
+  /// `set_config()` may change the array in the middle of a statement.
+  private var settings: UInt64 = 0
+  private let readsSettings: Bool
   /// Nil: the array is null.
   private var elements: RowSet?
   private var hasNull = false
@@ -23,16 +26,16 @@ final class ElementSet: @unchecked Sendable {
     self.order = order
     self.array = try CompiledExpression(array)
     self.type = type
+    // A function with its owner's rights changes them at each call.
+    readsSettings =
+      !array.callsUsersFunction
+      && array.contains { if case .call(let function, _) = $0.node { function.volatility == .stable } else { false } }
   }
 
-  /// Compiles the condition of an operator.
-  static func condition(
-    _ condition: TypedExpression, _ state: ExecutionState, round: Round? = nil
-  ) throws(SQLError) -> CompiledExpression {
-    guard condition.contains({ membership($0) != nil }) else {
-      return try CompiledExpression(try SteadyValue.keeping(in: condition, state, round: round), asCondition: true)
-    }
-    let hashed = try condition.rewritten { (part) throws(SQLError) in
+  /// The expression with sets in the place of such tests.
+  static func hashing(in expression: TypedExpression, _ state: ExecutionState) throws(SQLError) -> TypedExpression {
+    guard expression.contains({ membership($0) != nil }) else { return expression }
+    return try expression.rewritten { (part) throws(SQLError) in
       guard let (subject, array, isAll) = membership(part), let order = ValueOrder(subject.type.id),
         isSteady(array, state)
       else { return part }
@@ -43,7 +46,6 @@ final class ElementSet: @unchecked Sendable {
       }
       return TypedExpression(.call(function, [subject]), .bool, at: part.position)
     }
-    return try CompiledExpression(try SteadyValue.keeping(in: hashed, state, round: round), asCondition: true)
   }
 
   private static func membership(_ test: TypedExpression) -> (
@@ -83,7 +85,9 @@ final class ElementSet: @unchecked Sendable {
   /// Nil where that is not known.
   private func contains(_ value: Value, _ context: inout EvaluationContext) throws(SQLError) -> Bool? {
     let state = try ExecutionState.of(context)
-    if unsafe generation != state.generation { (generation, questions) = (unsafe state.generation, 0) }
+    if unsafe generation != state.generation || readsSettings && settings != state.services.settingsGeneration {
+      (generation, settings, questions) = (unsafe state.generation, state.services.settingsGeneration, 0)
+    }
     if questions < Self.plainQuestions {
       questions += 1
       return try search(try array.value(state.frame, &context), for: value)

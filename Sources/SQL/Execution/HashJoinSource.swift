@@ -61,10 +61,10 @@ final class HashJoinSource: EvaluatingSource {
     self.isSteady = isSteady
     self.probe = probe
     self.build = build
-    probeKeys = try compile(keys.map(\.probe))
-    buildKeys = try compile(keys.map(\.build))
+    probeKeys = try state.compile(keys.map(\.probe))
+    buildKeys = try state.compile(keys.map(\.build))
     orders = keys.map(\.order)
-    self.condition = try condition.map { (c) throws(SQLError) in try CompiledExpression(c, asCondition: true) }
+    self.condition = try condition.map { (c) throws(SQLError) in try state.compile(condition: c) }
     self.buildSlots = buildSlots
     self.probeSlots = probeSlots
     store = RowStore(width: keys.count + buildSlots.count, limitBytes: state.services.workMemoryBytes)
@@ -126,6 +126,8 @@ final class HashJoinSource: EvaluatingSource {
         store.dropLast()
         continue
       }
+      // It is nobody's partner, and many such rows would lie in one chain.
+      if hasNull { hash = ValueOrder.mix(~UInt64(row)) }
       for (index, slot) in buildSlots.enumerated() { store.set(row, keyCount + index, frame[slot]) }
       unsafe hashes.append(UInt32(truncatingIfNeeded: hash))
       if store.isCheckDue {

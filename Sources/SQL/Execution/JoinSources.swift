@@ -22,7 +22,7 @@ final class NestedLoopSource: EvaluatingSource {
     self.inner = inner
     let round = Round(over: SlotSet(innerSlots))
     self.round = round
-    self.condition = try condition.map { (c) throws(SQLError) in try ElementSet.condition(c, state, round: round) }
+    self.condition = try condition.map { (c) throws(SQLError) in try state.compile(condition: c, round: round) }
     self.innerSlots = innerSlots
     super.init(state)
   }

@@ -9,8 +9,8 @@ final class KeyRun {
   /// One row, or none.
   private let last: RowStore
 
-  init(_ keys: [SortKey]) throws(SQLError) {
-    self.keys = try compile(keys.map(\.expression))
+  init(_ keys: [SortKey], _ state: ExecutionState) throws(SQLError) {
+    self.keys = try state.compile(keys.map(\.expression))
     orders = keys.map { KeyOrder($0) }
     given = ValueBuffer(keys.count)
     last = RowStore(width: keys.count, limitBytes: .max)

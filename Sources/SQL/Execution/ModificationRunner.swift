@@ -87,6 +87,8 @@ final class ModificationRunner {
     self.checks = checks
     policies = try CompiledPolicies(bound)
     if policies != nil { state.hasPolicies = true }
+    // A trigger may change what functions tell of the catalog: nothing is kept then.
+    let rows = hasTriggers ? 1 : planned.source.rows
     var update: BoundUpdate?
     var conflict: BoundInsert.Conflict?
     var clauses: MergeClauses?
@@ -94,7 +96,7 @@ final class ModificationRunner {
     case .insert(let insert):
       kind = .insert
       conflict = insert.conflict
-      values = try compile(insert.values)
+      values = try state.compile(insert.values, rows: rows)
       update = insert.conflict?.update
       conflictCondition = try insert.conflict?.condition.map { (e) throws(SQLError) in
         try CompiledExpression(e, asCondition: true)
@@ -125,7 +127,7 @@ final class ModificationRunner {
     self.assumed = assumed
     conflicts = conflict.map(ConflictFinder.init)
     updatePlaces = clauses?.updatePlaces ?? update?.assignments.map(\.place) ?? []
-    updateValues = try compile(update?.assignments.map(\.value) ?? [])
+    updateValues = try state.compile(update?.assignments.map(\.value) ?? [], rows: rows)
     assignedKeys = kind == .update ? bound.table.keyPlaces.filter(updatePlaces.contains) : []
   }
 

@@ -19,7 +19,7 @@ final class RankingSource: EvaluatingSource {
     let order = items.allSatisfy { $0.function == .rowNumber } ? [] : window.order
     var keys: [(expression: CompiledExpression, order: KeyOrder)] = []
     for key in window.partition.map({ SortKey($0) }) + order {
-      keys.append((try CompiledExpression(key.expression), KeyOrder(key)))
+      keys.append((try state.compile([key.expression])[0], KeyOrder(key)))
     }
     self.keys = keys
     partitionKeys = window.partition.count

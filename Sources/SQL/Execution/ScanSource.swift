@@ -41,7 +41,7 @@ class TableSource: EvaluatingSource {
     let round = plan.filter == nil || plan.path.isPoint ? nil : Round(over: plan.scan.slots)
     self.round = round
     filter = try plan.filter.map { (f) throws(SQLError) in
-      round == nil ? try CompiledExpression(f, asCondition: true) : try ElementSet.condition(f, state, round: round)
+      round == nil ? try CompiledExpression(f, asCondition: true) : try state.compile(condition: f, round: round)
     }
     filterFetches = plan.filter.map { $0.hasSubplan || $0.callsUsersFunction } ?? false
     filterPlaces = plan.filterPlaces

@@ -72,7 +72,7 @@ final class FilterSource: EvaluatingSource {
 
   init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression) throws(SQLError) {
     self.input = input
-    self.condition = try ElementSet.condition(condition, state)
+    self.condition = try state.compile(condition: condition)
     super.init(state)
   }
   override func open() throws(SQLError) {
@@ -122,8 +122,7 @@ final class ProjectSource: EvaluatingSource {
   ) throws(SQLError) {
     self.input = input
     slots = items.map { ($0.slot, $0.expression.columnSlot) }
-    expressions = try compile(
-      items.map { (item) throws(SQLError) in try SteadyValue.keeping(in: item.expression, state) })
+    expressions = try state.compile(items.map(\.expression))
     super.init(state)
   }
   override func open() throws(SQLError) {
@@ -392,6 +391,8 @@ final class MaterializeSource: RowSource {
   private let input: RowSource
   private let slots: [FrameSlot]
   private let isSteady: Bool
+  /// There is no join above it to do that.
+  private let renewsItself: Bool
   private var rows: KeptRows?
   private var reader: KeptReader?
   private var row = 0
@@ -399,7 +400,8 @@ final class MaterializeSource: RowSource {
   private var settings: UInt64 = 0
   private var isComplete = false
 
-  init(_ state: ExecutionState, _ input: RowSource, _ slots: [FrameSlot], isSteady: Bool) {
+  init(_ state: ExecutionState, _ input: RowSource, _ slots: [FrameSlot], isSteady: Bool, renewsItself: Bool) {
+    self.renewsItself = renewsItself
     self.input = input
     self.isSteady = isSteady
     self.slots = slots
@@ -407,6 +409,7 @@ final class MaterializeSource: RowSource {
   }
   override func open() throws(SQLError) {
     row = 0
+    if renewsItself, settings != state.services.settingsGeneration { renew() }
     guard unsafe generation != (state.generation) else { return }
     if rows != nil, !isComplete { input.close() }
     let rows = state.makeKeptRows(width: slots.count)

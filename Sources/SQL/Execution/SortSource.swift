@@ -11,8 +11,8 @@ struct SortLayout {
   let computedCount: Int
   private let computed: [Int]
 
-  init(_ keys: [SortKey], saved: [FrameSlot]) throws(SQLError) {
-    expressions = try compile(keys.map(\.expression))
+  init(_ keys: [SortKey], _ state: ExecutionState, saved: [FrameSlot]) throws(SQLError) {
+    expressions = try state.compile(keys.map(\.expression))
     orders = keys.map { KeyOrder($0) }
     computed = keys.indices.filter { keys[$0].expression.columnSlot.map { !saved.contains($0) } ?? true }
     computedCount = computed.count
@@ -85,7 +85,7 @@ final class SortSource: EvaluatingSource {
     self.input = input
     self.saved = saved
     self.presorted = presorted
-    layout = try SortLayout(keys, saved: saved)
+    layout = try SortLayout(keys, state, saved: saved)
     store = RowStore(width: layout.computedCount + saved.count, limitBytes: state.services.workMemoryBytes)
     waiting = RowStore(width: store.width, limitBytes: .max)
     super.init(state)

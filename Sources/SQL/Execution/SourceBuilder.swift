@@ -76,7 +76,8 @@ struct SourceBuilder {
       if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
       return join
     case .materialize(let input, let slots):
-      return MaterializeSource(state, try source(of: input), slots, isSteady: input.isSteady)
+      return MaterializeSource(
+        state, try source(of: input), slots, isSteady: input.isSteady, renewsItself: node.isSteady)
     case .memoize(let input, let plan): return MemoizeSource(state, try source(of: input), plan)
     case .thinning(let input, let slots): return ThinningSource(state, try source(of: input), slots)
     case .aggregate(let aggregate, let input, let strategy):

@@ -56,6 +56,7 @@ final class SteadyValue: @unchecked Sendable {
     switch expression.node {
     case .call, .cast(_, .function): break
     case .cast(let inner, _) where !inner.children.isEmpty: break
+    case .array(let items) where items.count > 8: break
     case .array, .cast: guard round != nil, expression.contains(\.isColumn) else { return false }
     default: return false
     }

@@ -20,6 +20,9 @@ final class SubplanRunner {
   private var rows: SpillingSet?
   private var list: KeptRows?
   private let hashed: HashedExistence?
+  /// Of a correlated IN, ANY or ALL that was read to its end: for which values around, and how many more rows are compared one by
+  /// one. Before that, the rows behind a match might fail, or never end.
+  private var repeated: (outer: [Datum], settings: UInt64, rowsLeft: Int)?
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
 
@@ -39,6 +42,7 @@ final class SubplanRunner {
     unread = ([], [])
     rows = nil
     list = nil
+    repeated = nil
     hashed?.forget()
   }
 
@@ -155,7 +159,9 @@ final class SubplanRunner {
   private func quantified(
     _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments, _ context: inout EvaluationContext
   ) throws(SQLError) -> Value {
-    guard planned.isConstant else { return try compareEach(comparisons, all: all, arguments, &context) }
+    guard planned.isConstant || isWorthCollecting() else {
+      return try compareEach(comparisons, all: all, arguments, &context)
+    }
     if list == nil { try collect(comparisons, all: all) }
     guard let rows else { return try compareKept(comparisons, all: all, arguments, &context) }
     var isPartial = false
@@ -175,6 +181,18 @@ final class SubplanRunner {
     return try compareKept(comparisons, all: all, arguments, &context)
   }
   private lazy var probe = ValueBuffer(planned.columns.count)
+
+  private var outerValues: [Datum] { planned.bound.outer.map { Datum(state.frame[$0]) } }
+
+  /// One that reads only a query further out is the same for many rows. It is kept once they have read it several times over.
+  private func isWorthCollecting() -> Bool {
+    guard let repeated else { return false }
+    guard repeated.settings == state.services.settingsGeneration, repeated.outer == outerValues else {
+      forget()
+      return false
+    }
+    return repeated.rowsLeft <= 0
+  }
 
   /// Keeps the rows: for `= ANY` and `<> ALL` those without nulls as a set, for other comparisons only those that decide.
   private func collect(_ comparisons: [ScalarFunction], all: Bool) throws(SQLError) {
@@ -238,14 +256,18 @@ final class SubplanRunner {
     // The subquery may evaluate expressions of its own in the frames below; the test values are kept apart.
     let source = try prepare()
     try source.open()
-    var sawNull = false
-    defer { leave(source) }
+    var (sawNull, count) = (false, 0)
+    defer { repeated?.rowsLeft -= count }
     while try source.next() {
+      count += 1
       evaluator.arena.reset()
       var row: [Value] = []
       for column in columns { unsafe row.append(try column.value(state.frame, &evaluator.context)) }
       let result = try compare(comparisons, given, { row[$0] }, all: all, &context)
       if result.isNull { sawNull = true } else if result.bool != all { return Value(!all) }
+    }
+    if repeated == nil, count >= 32, planned.memoize != nil {
+      repeated = (outerValues, state.services.settingsGeneration, 4 * count)
     }
     return sawNull ? .sqlNull : Value(all)
   }

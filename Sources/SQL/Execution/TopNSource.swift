@@ -25,7 +25,7 @@ final class TopNSource: EvaluatingSource {
   ) throws(SQLError) {
     self.input = input
     self.saved = saved
-    layout = try SortLayout(keys, saved: saved)
+    layout = try SortLayout(keys, state, saved: saved)
     self.count = try CompiledExpression(count)
     self.offset = try offset.map { (e) throws(SQLError) in try CompiledExpression(e) }
     store = RowStore(width: layout.computedCount + saved.count, limitBytes: state.services.workMemoryBytes)

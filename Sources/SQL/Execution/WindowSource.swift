@@ -26,11 +26,11 @@ final class WindowSource: EvaluatingSource {
     /// The frame of the row before; and the value over it, from its second row on.
     var last: (rows: Range<Int>, value: Value?)?
     lazy var arena = Arena(initialBytes: 64)
-    init(_ item: WindowNode.Item, firstColumn: Int) throws(SQLError) {
+    init(_ item: WindowNode.Item, _ state: ExecutionState, firstColumn: Int) throws(SQLError) {
       slot = item.slot
       kind = item.call.function
-      arguments = try compile(item.call.arguments)
-      filter = try item.call.filter.map { (f) throws(SQLError) in try CompiledExpression(f) }
+      arguments = try state.compile(item.call.arguments)
+      filter = try item.call.filter.map { (f) throws(SQLError) in try state.compile([f])[0] }
       self.firstColumn = firstColumn
       if case .aggregate(let function) = kind { stateBytes = max(16, (function.stateSize + 15) & ~15) }
     }
@@ -76,13 +76,13 @@ final class WindowSource: EvaluatingSource {
     self.input = input
     self.window = window
     self.saved = saved
-    partition = try KeyRun(window.partition.map { SortKey($0) })
-    order = try KeyRun(window.order)
+    partition = try KeyRun(window.partition.map { SortKey($0) }, state)
+    order = try KeyRun(window.order, state)
     var calls: [Call] = []
     var column = 0
     var bytes = 0
     for item in window.items {
-      let call = try Call(item, firstColumn: column)
+      let call = try Call(item, state, firstColumn: column)
       column += call.columnCount
       bytes += call.stateBytes
       calls.append(call)

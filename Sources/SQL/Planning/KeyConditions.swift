@@ -145,6 +145,13 @@ enum KeyConditions {
       case .rowCompare(let comparison, let left, let right) where comparison != .equal && comparison != .notEqual:
         let isGreater = comparison == .greater || comparison == .greaterOrEqual
         for (isLower, subjects, values) in [(isGreater, left, right), (!isGreater, right, left)] {
+          // A timestamp that is compared with an instant, as drivers send one, was made an instant.
+          if case .cast(let column, .function)? = subjects.first?.node, column.type.id.isDay,
+            subjects[0].type.id == .timestamptz,
+            isSubject(column), isValue(values[0]), values[0].type.id == .timestamptz
+          {
+            found += converted(column, isLower ? .greaterOrEqual : .lessOrEqual, values[0], conjunct: index)
+          }
           let pairs = zip(subjects, values).prefix { subject, value in
             isSubject(subject) && isValue(value) && isCompatible(value.type.id, with: subject.type.id)
               && isCompatible(subject.withoutRelabel.type.id, with: subject.type.id)

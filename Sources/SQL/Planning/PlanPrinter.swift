@@ -305,7 +305,10 @@ struct PlanPrinter {
       if let condition { detail(depth, "Join Filter", printer.condition(condition)) }
     case .aggregate(let aggregate, _, _):
       if !aggregate.keys.isEmpty {
-        detail(depth, "Group Key", aggregate.keys.map { printer.text($0.expression) }.joined(separator: ", "))
+        detail(
+          depth, "Group Key",
+          aggregate.keys.dropLast(aggregate.dependentKeyCount).map { printer.text($0.expression) }.joined(
+            separator: ", "))
       }
     case .distinct(_, let keys, _, let sorted):
       if !sorted { detail(depth, "Group Key", keys.map { printer.text($0) }.joined(separator: ", ")) }
@@ -490,7 +493,11 @@ struct ExpressionPrinter {
       if case .column = binder.subqueries[id].kind, case .constant(.int(let place))? = arguments.first?.node {
         return "(\(plan)).col\(place + 1)"
       }
-      return arguments.isEmpty ? "(\(plan))" : "(\(list(arguments)) = ANY (\(plan)))"
+      guard case .quantified(let comparisons, let isAll, let negated) = binder.subqueries[id].kind else {
+        return "(\(plan))"
+      }
+      let test = "(\(list(arguments)) \(comparisons.first?.symbol ?? "=") \(isAll ? "ALL" : "ANY") (\(plan)))"
+      return negated ? "(NOT \(test))" : test
     case .collate(let inner, _): return text(inner)
     }
   }

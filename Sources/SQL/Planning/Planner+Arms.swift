@@ -4,6 +4,8 @@ internal import Values
 //
 // A row may satisfy several arms. With few arms, each leaves out the rows of those before it. Such tests grow by the square of
 // the arms, so with many the keys of the rows are remembered instead. An arm may have arms of its own, but those may not.
+//
+// Several permissive policies are such an OR, too. Its arms stay guards, which are tested before all that the statement says.
 
 extension Planner {
   private static let mostArmsTested = 8
@@ -16,8 +18,10 @@ extension Planner {
   func read(
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
+    var scan = scan
+    if !scan.guards.isEmpty, !scan.isMember { scan.guards = scan.guards.flatMap(parts(of:)) }
     let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
-    guard filters.contains(where: { arms(of: $0, scan) != nil }) else { return one }
+    guard (scan.guards + filters).contains(where: { arms(of: $0, scan) != nil }) else { return one }
     var toBeat = one.cost
     if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
       // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
@@ -25,7 +29,8 @@ extension Planner {
     }
     // Each arm tests the other filters, but for those that must see a row once: `pg_try_advisory_lock(id)`.
     let (below, above) = (filters.filter(mayRepeat), filters.filter { !mayRepeat($0) })
-    let several = byArms(scan, needed.union(slots(above)), below, among: below.indices, toBeat: toBeat, isNested: false)
+    let places = (scan.guards.allSatisfy(mayRepeat) ? 0 : scan.guards.count)..<scan.guards.count + below.count
+    let several = byArms(scan, needed.union(slots(above)), below, among: places, toBeat: toBeat, isNested: false)
     return several.map { filtered($0, above) } ?? one
   }
 
@@ -38,7 +43,7 @@ extension Planner {
       }
   }
 
-  /// The cheapest way by one of the filters at `places`, if it costs less than `toBeat`.
+  /// The cheapest way by one of the conditions at `places`, guards and then filters, if it costs less than `toBeat`.
   private func byArms(
     _ scan: TableScan, _ needed: SlotSet, _ filters: [TypedExpression], among places: Range<Int>, toBeat: Double,
     isNested: Bool
@@ -46,11 +51,13 @@ extension Planner {
     var best: PlanNode?
     var triesLeft = Self.mostConditionsTried
     for place in places where triesLeft > 0 && toBeat > Cost.point {
-      guard let arms = arms(of: filters[place], scan), !mustStop(after: arms.count * filters.count) else { continue }
+      let isGuard = place < scan.guards.count
+      let condition = isGuard ? scan.guards[place] : filters[place - scan.guards.count]
+      guard let arms = arms(of: condition, scan), !mustStop(after: arms.count * filters.count) else { continue }
       let toBeat = best?.cost ?? toBeat
       guard arms.count <= Self.mostArmsTested || Double(arms.count) * Self.armCost < toBeat else { continue }
-      var rest = filters
-      rest.remove(at: place)
+      var (scan, rest) = (scan, filters)
+      if isGuard { scan.guards.remove(at: place) } else { rest.remove(at: place - scan.guards.count) }
       // Estimates take much longer than a look at the indexes.
       let mayHelp = arms.allSatisfy { arm in
         mayHaveBounds(scan, rest + arm.conjuncts)
@@ -58,13 +65,14 @@ extension Planner {
       }
       guard mayHelp else { continue }
       triesLeft -= 1
-      best = scans(of: arms, scan, needed, rest, toBeat: toBeat, isNested: isNested) ?? best
+      best = scans(of: arms, areGuards: isGuard, scan, needed, rest, toBeat: toBeat, isNested: isNested) ?? best
     }
     return best
   }
 
   private func scans(
-    of arms: [TypedExpression], _ scan: TableScan, _ needed: SlotSet, _ rest: [TypedExpression], toBeat: Double,
+    of arms: [TypedExpression], areGuards: Bool, _ scan: TableScan, _ needed: SlotSet, _ rest: [TypedExpression],
+    toBeat: Double,
     isNested: Bool
   ) -> PlanNode? {
     var (scan, needed) = (scan, needed)
@@ -79,12 +87,14 @@ extension Planner {
     var (rows, cost) = (0.0, 0.0)
     for (place, own) in arms.lazy.map(\.conjuncts).enumerated() {
       let others = areMany ? [] : arms[..<place].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
-      let filters = rest + own + others
+      var (scan, filters) = (scan, rest)
+      let first = areGuards ? 0 : scan.guards.count + rest.count
+      if areGuards { scan.guards = own + others + scan.guards } else { filters += own + others }
       var node = self.scan(scan, needed: needed, filters: filters, wanted: [], limit: nil)
-      let inner = rest.count..<rest.count + (isNested ? 0 : own.count)
+      let inner = first..<first + (isNested ? 0 : own.count)
       if let several = byArms(scan, needed, filters, among: inner, toBeat: node.cost, isNested: true) {
         node = several
-      } else if !node.hasBounds {
+      } else if !node.hasBounds, !node.readsPartialIndex {
         return nil
       }
       rows += node.rows
@@ -121,6 +131,7 @@ extension Planner {
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
     return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
       if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.beginsNested == true { return true }
+      if index?.predicate != nil, impliedParts(of: index, scan, scan.guards + filters) != nil { return true }
       let columns = (index ?? scan.table.primaryIndex)?.keys ?? []
       // A skip scan may begin with the second.
       return columns.indices.prefix(2).contains { first in
@@ -129,5 +140,11 @@ extension Planner {
         return path.hasBounds
       }
     }
+  }
+}
+
+extension PlanNode {
+  fileprivate var readsPartialIndex: Bool {
+    if case .scan(let plan) = kind { plan.path.index?.predicate != nil } else { false }
   }
 }

@@ -27,7 +27,7 @@ extension Planner {
 
   /// An expression as it stands in the parts of conditions.
   func plain(_ expression: TypedExpression) -> TypedExpression {
-    folded(folded(expression).rewritten { withPlainDates(simplified($0)) })
+    folded(folded(expression).rewritten { withPlainDates(simplified(inlining($0) ?? $0)) })
   }
 
   /// With constants for the parameters whose values are known, but for long ones: trying those on samples takes too long.

@@ -43,6 +43,7 @@ extension Planner {
     if case .or(let arms) = condition.node {
       return arms.count <= 100 && !StackGuard.isLow && arms.allSatisfy { follows(part, from: $0.conjuncts) }
     }
+    if condition.isItem(of: part, negated: false) || part.isItem(of: condition, negated: true) { return true }
     if let (slot, values) = condition.possibleValues {
       return part.goesByOrder && values.allSatisfy { holds(part, where: slot, is: $0) }
     }
@@ -68,6 +69,15 @@ extension TypedExpression {
   /// The column, also under a cast to a type of the same order.
   private var orderedColumn: FrameSlot? {
     KeyConditions.isCompatible(withoutRelabel.type.id, with: type.id) ? withoutRelabel.columnSlot : nil
+  }
+
+  /// Whether it is `x = a` of `x IN (a, b)`, or `x <> a` of `x NOT IN (a, b)`.
+  fileprivate func isItem(of other: TypedExpression, negated: Bool) -> Bool {
+    guard case .inList(let subject, let list, let function, negated) = other.node, list.count <= 100,
+      let (comparison, left, right) = comparison, comparison == (negated ? .notEqual : .equal),
+      function.comparison(left.type.id, right.type.id) == .equal
+    else { return false }
+    return left.withoutRelabel.isSame(as: subject.withoutRelabel) && list.contains { $0.isSame(as: right) }
   }
 
   /// `column op constant`.

@@ -108,7 +108,8 @@ extension Planner {
     case .join(.inner, let left, let right, let condition?) where condition.hasSubplan && !condition.callsVolatile:
       flatten(.filter(.join(.inner, left, right, condition: nil), condition), &leaves, &conditions, isDeep: isDeep)
     case .join(let kind, let left, let right, let condition) where kind != .full:
-      let parts = condition.map { self.parts(of: $0) } ?? []
+      var parts = condition.map { self.parts(of: $0) } ?? []
+      let right = kind == .inner || kind == .left ? unbound(right, from: left, &parts) : right
       let rightSlots = right.slots
       if kind == .inner || kind == .left && conditions.contains(where: { $0.rejectsNulls(rightSlots) }) {
         conditions += parts
@@ -117,7 +118,11 @@ extension Planner {
       } else {
         let anchor = leaves.count
         flattenSide(left, &leaves, &conditions, isDeep)
-        leaves.append(JoinLeaf(plan: right, kind: kind, on: parts, anchor: anchor))
+        // As a filter of the right side, an EXISTS or IN can become a join there.
+        let (own, on) = split(
+          parts, acrossRows: { $0.isSubquery && !slots($0).isEmpty && slots($0).isSubset(of: rightSlots) })
+        let rows = TypedExpression.conjunction(own).map { LogicalPlan.filter(right, $0) } ?? right
+        leaves.append(JoinLeaf(plan: rows, kind: kind, on: on, anchor: anchor))
       }
     case .filter(let input, let condition) where !condition.callsVolatile:
       let (tree, plain) = withoutExistence(input, condition)
@@ -125,6 +130,26 @@ extension Planner {
       flatten(tree, &leaves, &conditions, isDeep: isDeep)
     default: leaves.append(JoinLeaf(plan: node))
     }
+  }
+
+  /// A LATERAL subquery that names the other side only in conditions, without those: they become the join's, which may then be
+  /// made by a hash table, or from either side. Not where it computes anything, which it would do for rows without a partner.
+  private func unbound(_ right: LogicalPlan, from left: LogicalPlan, _ on: inout [TypedExpression]) -> LogicalPlan {
+    if case .scan = right { return right }
+    var computes = false
+    right.forEachNode { node in
+      switch node {
+      case .scan, .join(.inner, _, _, _), .filter:
+        computes = computes || node.expressions.contains(where: hasCorrelatedSubquery)
+      case .project: computes = computes || node.expressions.contains { $0.contains { !$0.isLeakproofStep } }
+      default: computes = true
+      }
+    }
+    guard !computes, !binder.freeSlots(of: BoundQuery(plan: right, columns: [])).isDisjoint(with: left.slots),
+      right.isRepeatable, let (rows, pulled) = pullUp(right)
+    else { return right }
+    on += pulled
+    return rows
   }
 
   /// A full join of which `conditions` drop the rows that one side, or each, has alone: it is a join of another kind, which can
@@ -213,13 +238,13 @@ extension Planner {
 
   /// What `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` says of one relation alone: it is tested there already.
   func impliedPart(_ condition: TypedExpression, _ relation: SlotSet) -> TypedExpression? {
-    guard case .or(let arms) = condition.node, !condition.hasSubplan, !condition.callsVolatile else { return nil }
+    guard case .or(let arms) = condition.node, !condition.callsVolatile else { return nil }
     let used = slots(condition)
     guard !used.isDisjoint(with: relation), !used.isSubset(of: relation) else { return nil }
     var parts: [TypedExpression] = []
     for arm in arms {
       // With what reads no row, which may keep the rest from failing.
-      let own = arm.conjuncts.filter { slots($0).isSubset(of: relation) }
+      let own = arm.conjuncts.filter { slots($0).isSubset(of: relation) && !hasCorrelatedSubquery($0) }
       guard own.contains(where: { !slots($0).isEmpty }), let part = TypedExpression.conjunction(own) else { return nil }
       parts.append(part)
     }

@@ -12,6 +12,15 @@ extension Planner {
       let open = branches.drop { $0.condition.isNeverTrue }
       guard let first = open.first else { return otherwise ?? .constant(.null, expression.type) }
       return first.condition.constantValue == .bool(true) ? first.result : expression
+    case .cases(let operand?, var branches, let otherwise) where operand.constantValue != nil:
+      for place in branches.indices {
+        // A CASE within has an operand of its own.
+        let condition = branches[place].condition
+        if condition.contains({ if case .cases = $0.node { true } else { false } }) { return expression }
+        branches[place].condition = folded(
+          condition.rewritten { if case .caseOperand = $0.node { operand } else { $0 } })
+      }
+      return simplified(TypedExpression(.cases(operand: nil, branches, otherwise: otherwise), expression.type))
     case .coalesce(let parts):
       let open = parts.drop { $0.constantValue == .null }
       guard let first = open.first, open.count == 1 || first.constantValue != nil else { return expression }
@@ -43,7 +52,7 @@ extension Planner {
       let open = arms.map(asCondition).filter { !$0.contains(where: \.isNeverTrue) }
       guard open.count > 1 else { return open.first ?? [.bool(false)] }
       return [TypedExpression(.or(open.compactMap(TypedExpression.conjunction)), .bool, at: expression.position)]
-    default: return [expression]
+    default: return body(of: expression).map { asCondition(plain($0)) } ?? [expression]
     }
   }
 

@@ -24,6 +24,10 @@ extension Planner {
       let node = plan(right, needed: needed, filters: filters)
       return isLookup(node) ? node : nil
     case .filter(let input, let condition) where !condition.callsVolatile:
+      _ = condition.contains { part in
+        if case .subplan(let id, _, _) = part.node { askedSubqueries.insert(id) }
+        return false
+      }
       return lookup(input, needed: needed, filters: filters + parts(of: condition))
     case .project(let input, let items):
       let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
@@ -86,9 +90,12 @@ extension Planner {
     -> PlanNode?
   {
     // It is planned again for each way to reach it, and so is what lies within.
-    guard whole > 10 * Cost.leastRows, lookupDepth < 2, right.scannedTable == nil, right.isRepeatable else {
+    guard whole > 10 * Cost.leastRows, lookupDepth < 2 || deepLookupsLeft > 0, right.scannedTable == nil,
+      right.isRepeatable
+    else {
       return nil
     }
+    if lookupDepth >= 2 { deepLookupsLeft -= 1 }
     lookupDepth += 1
     defer { lookupDepth -= 1 }
     let node = plan(right, needed: needed, filters: filters)

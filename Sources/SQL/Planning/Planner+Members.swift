@@ -8,7 +8,7 @@ extension Planner {
   func members(
     of scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
-    let conditions = ordered(filters)
+    let conditions = scan.guards + ordered(filters)
     var plan = MembersPlan()
     var leaves: [(table: TableDescriptor, tests: [PartitionTest])] = []
     collect(scan.table, scan, conditions, [], &plan, &leaves)
@@ -93,7 +93,7 @@ extension Planner {
       items.append((scan.base + place, .column(own.base + other, table.columns[other].type)))
     }
     let translated = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
-    if scan.guards.contains(where: \.hasSubplan) {
+    if !scan.guards.allSatisfy({ canReplace(translated, in: $0) }) {
       // What a policy's subquery reads of the row is in the named table's slots.
       (own.guards, own.enough) = ([], nil)
       let all = needed.union(slots(scan.guards + filters))

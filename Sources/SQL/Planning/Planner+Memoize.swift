@@ -64,6 +64,28 @@ extension Planner {
     return ~parts.reduce(varying) { $1.relations & ~$0 == 0 || isPure($1.plan, $1.tests) ? $0 : $0 | $1.relations }
   }
 
+  /// `node` under filters. Where those alone read the rows around, it is computed once for all of them.
+  ///
+  /// - Parameter tested: the filters that went into it.
+  func filtered(
+    _ node: PlanNode, of rows: LogicalPlan, having tested: [TypedExpression] = [], by filters: [TypedExpression],
+    needed: SlotSet
+  ) -> PlanNode {
+    guard mayMemoize, lookupDepth == 0, !filters.isEmpty, case let own = rows.slots, !slots(filters).isSubset(of: own),
+      case let query = BoundQuery(
+        plan: TypedExpression.conjunction(tested).map { .filter(rows, $0) } ?? rows, columns: []),
+      binder.freeSlots(of: query).isEmpty, binder.recursions(around: query).isEmpty, isPure(query)
+    else { return filtered(node, filters) }
+    let saved = needed.union(slots(filters)).intersection(own).sorted()
+    guard node.rows * Double(16 * saved.count) <= Double(workMemoryBytes) else { return filtered(node, filters) }
+    var steady = node
+    steady.isSteady = true
+    var kept = PlanNode(
+      .materialize(steady, slots: saved), rows: node.rows, startup: node.startup, cost: node.cost, order: node.order)
+    kept.isSteady = true
+    return filtered(kept, filters)
+  }
+
   /// Whether a steady side costs something, and is expected to fit into memory: on disk it would be written each time.
   func isWorthKeeping(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
     guard side.cost > 2 * Cost.leastRows else { return false }

@@ -7,10 +7,29 @@ extension Planner {
   func sort(
     _ input: LogicalPlan, _ keys: [SortKey], needed: SlotSet, filters: [TypedExpression], limit: Double?
   ) -> PlanNode {
-    let inner = needed.union(slots(keys.map(\.expression)))
-    let child = plan(input, needed: inner, filters: filters, wanted: keys, limit: limit)
-    if Planner.satisfies(child.order, keys) { return child }
-    return sorted(child, keys, saved: input.slots.intersection(inner))
+    let (input, deciding) = decided(keys, over: input)
+    let inner = needed.union(slots(deciding.map(\.expression)))
+    var node = plan(input, needed: inner, filters: filters, wanted: deciding, limit: limit)
+    if !Planner.satisfies(node.order, deciding) {
+      node = sorted(node, deciding, saved: input.slots.intersection(inner))
+    }
+    if !Planner.satisfies(node.order, keys) { node.order = keys }
+    return node
+  }
+
+  /// What constants and known parameters leave of keys like `CASE WHEN $1 = 'made' THEN made END`.
+  private func decided(_ keys: [SortKey], over input: LogicalPlan) -> (input: LogicalPlan, keys: [SortKey]) {
+    guard case .project(let below, var items) = input else { return (input, keys) }
+    let deciding = keys.filter { key in
+      guard let place = items.firstIndex(where: { $0.slot == key.expression.columnSlot }),
+        case let written = items[place].expression, !written.isColumn, !written.callsVolatile
+      else { return true }
+      let known = plain(withValues(written))
+      // An index has an expression as it was written.
+      if known.isColumn || written.hasParameter { items[place].expression = known }
+      return known.constantValue == nil
+    }
+    return (.project(below, items), deciding)
   }
 
   /// Sorts what `child` gives. Where that is in the order of the first keys, only rows that are equal in those are sorted
@@ -132,6 +151,8 @@ extension Planner {
     for item in node.aggregates {
       inner.formUnion(slots(TypedExpression(.aggregate(item.call), .void).children))
     }
+    putDependentKeysLast(&node)
+    let deciding = node.keys.dropLast(node.dependentKeyCount).map(\.expression)
     if let shortcut = extrema(node, inner, filters: above) { return shortcut }
     // The groups' order in terms of the input.
     let order = wanted.map { want -> SortKey in
@@ -155,15 +176,40 @@ extension Planner {
     let keys = node.keys.map { SortKey($0.expression) }
     let strategy: AggregateStrategy =
       node.keys.isEmpty && node.sets.count == 1
-      ? .plain : node.sets.count == 1 && isGrouped(child.order, keys) ? .sorted : .hashed
-    let groups = self.groups(node.keys.map(\.expression), of: child.rows)
+      ? .plain
+      : node.sets.count == 1 && (isGrouped(child.order, keys) || isGrouped(child.order, deciding.map { SortKey($0) }))
+        ? .sorted : .hashed
+    let groups = self.groups(deciding, of: child.rows)
     let cost = child.cost + child.rows * (0.4 + 0.2 * Double(node.aggregates.count))
     var result = PlanNode(
       .aggregate(node, child, strategy), rows: groups, startup: strategy == .sorted ? child.startup : cost, cost: cost,
       order: strategy == .sorted ? part(of: child.order, among: keys) : [])
     // Above, a key is known by its own slot.
     if !wanted.isEmpty, Planner.satisfies(result.order, order) { result.order = wanted }
-    return filtered(result, above)
+    return filtered(result, of: .aggregate(aggregate), having: below, by: above, needed: needed)
+  }
+
+  /// Where a table's primary key is among the keys, its other columns divide no group, and may be long.
+  private func putDependentKeysLast(_ node: inout AggregateNode) {
+    guard node.keys.count > 1, node.sets == [Array(node.keys.indices)], node.groupings.isEmpty else { return }
+    let grouped = SlotSet(node.keys.compactMap(\.expression.columnSlot))
+    var (dependent, waiting) = (SlotSet(), [node.input])
+    while let rows = waiting.popLast() {
+      switch rows {
+      case .filter, .project, .join: waiting += rows.inputs
+      // Children may have their parent's keys again.
+      case .scan(let scan) where scan.isOnly || scan.table.isPartitioned || !binder.catalog.hasMembers(scan.table):
+        let key = SlotSet(scan.table.primaryKeyColumns.map { scan.base + $0 - 1 })
+        guard scan.table.searchablePrimary?.refusesDuplicates == true, !key.isEmpty, key.isSubset(of: grouped) else {
+          break
+        }
+        dependent.formUnion(SlotSet(scan.columnSlots).subtracting(key))
+      default: break
+      }
+    }
+    func isDependent(_ key: GroupKey) -> Bool { key.expression.columnSlot.map(dependent.contains) ?? false }
+    node.dependentKeyCount = node.keys.count(where: isDependent)
+    node.keys = node.keys.filter { !isDependent($0) } + node.keys.filter(isDependent)
   }
 
   /// The plan of an input whose rows are put together by `keys`. Where only the first groups of an order are wanted, one that
@@ -178,9 +224,9 @@ extension Planner {
     var order: [SortKey] = []
     if case .sort(let below, _) = input {
       // DISTINCT ON: the order is the statement's.
-      guard below.isTablesAlone else { return plain }
+      guard isTablesAlone(below) else { return plain }
     } else {
-      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows, input.isTablesAlone,
+      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows, isTablesAlone(input),
         wanted.allSatisfy({ want in keys.contains { $0.isSame(as: want.expression) } })
       else { return plain }
       order = wanted + keys.filter { key in !wanted.contains { $0.expression.isSame(as: key) } }.map { SortKey($0) }
@@ -260,87 +306,6 @@ extension Planner {
     return nil
   }
 
-  func window(
-    _ window: WindowNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
-  ) -> PlanNode {
-    var window = window
-    // Functions that nobody reads are not computed.
-    let used = needed.union(slots(filters))
-    if window.items.contains(where: { !used.contains($0.slot) }), LogicalPlan.window(window).isRepeatable {
-      window.items.removeAll { !used.contains($0.slot) }
-    }
-    var node = window
-    let own = SlotSet(window.items.map(\.slot))
-    guard !own.isEmpty else {
-      return plan(window.input, needed: needed, filters: filters, wanted: wanted, limit: limit)
-    }
-    let (below, above) = split(
-      filters,
-      acrossRows: { filter in
-        !window.partition.isEmpty && reads(filter, only: window.partition, of: window.input.slots.union(own))
-      })
-    var inner = needed.union(slots(above)).subtracting(own)
-    inner.formUnion(slots(window.partition))
-    inner.formUnion(slots(window.order.map(\.expression)))
-    for item in window.items { inner.formUnion(slots(TypedExpression(.window(item.call), .void).children)) }
-    let keys = window.partition.map { SortKey($0) } + window.order
-    var child: PlanNode
-    let last = lastNumber(of: window, above)
-    if let last, window.partition.isEmpty {
-      let input = keys.isEmpty ? window.input : .sort(window.input, keys)
-      child = self.limit(input, .constant(.int(last), .int8), nil, nil, needed: inner)
-    } else {
-      if limit != nil, above.isEmpty, Planner.satisfies(keys, wanted) { node.lookahead = window.rowsAhead }
-      let enough = last.map { FirstRows(groups: window.partition, order: window.order, count: Int($0)) }
-      child = plan(
-        telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,
-        limit: node.lookahead == nil ? nil : limit)
-    }
-    let saved = window.input.slots.intersection(inner)
-    if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
-    node.input = .oneRow
-    if let both = joined(node, with: child) { return filtered(both, above) }
-    let cost = child.cost + child.rows * (1 + Double(window.items.count))
-    return filtered(
-      PlanNode(
-        .window(node, child, saved: saved.sorted()), rows: child.rows, startup: child.startup, cost: cost,
-        order: child.order), above)
-  }
-
-  /// Whether a condition reads the slots of `rows` only within `keys`, so that rows with the same keys pass or fail together.
-  private func reads(_ condition: TypedExpression, only keys: [TypedExpression], of rows: SlotSet) -> Bool {
-    let computed = keys.filter { !$0.isColumn }
-    let rest = condition.rewritten { part in
-      computed.contains { $0.isSame(as: part) } ? .constant(.null, part.type) : part
-    }
-    return slots(rest).intersection(rows).isSubset(of: SlotSet(keys.compactMap(\.columnSlot)))
-  }
-
-  /// One node for a window that is written twice, so that its rows are kept once.
-  private func joined(_ window: WindowNode, with child: PlanNode) -> PlanNode? {
-    guard case .window(var first, let input, let saved) = child.kind, first.lookahead == nil, window.lookahead == nil,
-      first.hasKeys(of: window), first.frame.isSame(as: window.frame),
-      slots(LogicalPlan.window(window).expressions).isDisjoint(with: SlotSet(first.items.map(\.slot)))
-    else { return nil }
-    first.items += window.items
-    return PlanNode(
-      .window(first, input, saved: saved), rows: child.rows, startup: child.startup,
-      cost: child.cost + child.rows * Double(window.items.count), order: child.order)
-  }
-
-  /// `row_number() OVER (ORDER BY …) <= 10` is a limit: the number of the last row that the filters may let through.
-  private func lastNumber(of window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
-    guard window.onlyCounts else { return nil }
-    let numbers = SlotSet(window.items.filter { $0.counting == .rowNumber }.map(\.slot))
-    let ends = KeyConditions.find(filters, own: numbers) { self.slots($0) }.compactMap { condition -> Int64? in
-      guard condition.subject.isColumn, case .int(let last)? = condition.end(isLower: false)?.constantValue else {
-        return nil
-      }
-      return max(last, 0)
-    }
-    return ends.min()
-  }
-
   func distinct(
     _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
     wanted: [SortKey], limit: Double?
@@ -358,7 +323,8 @@ extension Planner {
       PlanNode(
         .distinct(child, keys, saved: inputSlots.intersection(inner).sorted(), sorted: isSorted), rows: rows,
         startup: child.startup, cost: child.cost + child.rows * (isSorted ? Cost.compare : Cost.hashBuild),
-        order: isSorted ? child.order : []), above)
+        order: isSorted ? child.order : []), of: .distinct(input, slots: keys), having: below, by: above, needed: needed
+    )
   }
 
   // MARK: Set operations
@@ -370,7 +336,10 @@ extension Planner {
       let maps = parts.map { Dictionary(zip(operation.slots, $0.columns), uniquingKeysWith: { a, _ in a }) }
       var (below, above) = ([TypedExpression](), [TypedExpression]())
       for filter in filters {
-        if isMovable, operation.all || !filter.callsVolatile, maps.allSatisfy({ canReplace($0, in: filter) }) {
+        let isSteady =
+          isMovable
+          || operation.all && maps.allSatisfy { map in !slots(filter).contains { map[$0]?.callsVolatile == true } }
+        if isSteady, operation.all || !filter.callsVolatile, maps.allSatisfy({ canReplace($0, in: filter) }) {
           below.append(filter)
         } else {
           above.append(filter)
@@ -426,7 +395,7 @@ extension Planner {
   ) -> PlanNode? {
     // Planned twice: not where that would double within doubles.
     guard operation.kind == .union, operation.all, let limit, !wanted.isEmpty, case let parts = parts(of: operation),
-      parts.allSatisfy({ $0.plan.isTablesAlone && !$0.columns.contains(where: \.callsVolatile) })
+      parts.allSatisfy({ isTablesAlone($0.plan) && !$0.columns.contains(where: \.callsVolatile) })
     else { return nil }
     let saved = needed.union(slots(wanted.map(\.expression))).intersection(SlotSet(operation.slots))
     var members = MembersPlan()
@@ -461,19 +430,23 @@ extension Planner {
       }
     }
   }
+
+  /// Whether nothing but tables is read, and joined or put one after another.
+  func isTablesAlone(_ rows: LogicalPlan, depth: Int = 0) -> Bool {
+    let isShallow = depth < 4
+    switch rows {
+    case .scan: return true
+    case .filter, .project, .join: return rows.inputs.allSatisfy { isTablesAlone($0, depth: depth) }
+    case .setOperation(let union) where union.kind == .union && union.all && isShallow:
+      return parts(of: union).allSatisfy { isTablesAlone($0.plan, depth: depth + 1) }
+    case .common(let id, let slots, _) where isShallow:
+      return inlined(id, slots).map { isTablesAlone($0, depth: depth + 1) } ?? false
+    default: return false
+    }
+  }
 }
 
 extension LogicalPlan {
-  /// Whether nothing but tables is read, and joined.
-  var isTablesAlone: Bool {
-    switch self {
-    case .scan: true
-    case .filter(let input, _), .project(let input, _): input.isTablesAlone
-    case .join(_, let left, let right, _): left.isTablesAlone && right.isTablesAlone
-    default: false
-    }
-  }
-
   /// Whether nothing but one table is read, or one after another.
   fileprivate var isOneTable: Bool {
     switch self {
@@ -482,27 +455,5 @@ extension LogicalPlan {
     case .setOperation(let union): union.kind == .union && union.all && union.left.isOneTable && union.right.isOneTable
     default: false
     }
-  }
-}
-
-extension WindowNode {
-  /// How many rows behind its peers a row's values depend on; nil if that may be all.
-  fileprivate var rowsAhead: Int? {
-    var most = 0
-    for item in items where item.counting == nil {
-      switch item.call.function {
-      case .ranking(.lag), .ranking(.lead):
-        let offset = item.call.arguments.count > 1 ? item.call.arguments[1].constantValue : .int(1)
-        guard case .int(let distance)? = offset, distance.magnitude <= 1000 else { return nil }
-        most = max(most, Int(distance.magnitude))
-      case .aggregate, .ranking(.firstValue), .ranking(.lastValue), .ranking(.nthValue):
-        switch frame.end {
-        case .currentRow, .preceding: break
-        default: return nil
-        }
-      default: return nil
-      }
-    }
-    return most
   }
 }

@@ -34,6 +34,7 @@ extension Planner {
         paths.append(found)
       }
     }
+    if seeksRareValues, paths.contains(where: { !$0.path.equal.isEmpty }) { paths.removeAll { $0.path.equal.isEmpty } }
     let isOne = paths.contains { $0.path.isPoint }
     let resulting = isOne ? min(total, 1) : max(total * fraction(conditions, of: scan), total < 1 ? total : 0.001)
     var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double)?
@@ -293,8 +294,10 @@ extension Planner {
       return subject.withoutRelabel.columnSlot == scan.base + column - 1
         && KeyConditions.isCompatible(subject.withoutRelabel.type.id, with: key.type.id)
     }
-    guard subject.type.id == key.type.id, let computed = expression(of: key, scan) else { return false }
-    return computed.isSame(as: subject) || plain(computed).isSame(as: subject)
+    guard KeyConditions.isCompatible(subject.type.id, with: key.type.id),
+      let computed = expression(of: key, scan)?.withoutRelabel
+    else { return false }
+    return computed.isSame(as: subject.withoutRelabel) || plain(computed).isSame(as: subject.withoutRelabel)
   }
 
   /// What a key is made of, over the scan's slots.

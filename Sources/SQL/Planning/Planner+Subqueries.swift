@@ -66,11 +66,17 @@ extension Planner {
     let subquery = binder.subqueries[id]
     let inputSlots = input.slots
     var conditions: [TypedExpression] = []
+    var rows = essence(of: subquery)
     switch subquery.kind {
     case .exists: break
     case .quantified(let comparisons, false, false) where !isAnti:
+      let hasNoTable = rows.slots.isEmpty && subquery.outer.isEmpty
       for (index, function) in comparisons.enumerated() {
-        let column = subquery.query.columns[index].expression
+        var column = subquery.query.columns[index].expression
+        if hasNoTable {
+          let slot = binder.newSlot(column.type)
+          (rows, column) = (.project(rows, [(slot, column)]), .column(slot, column.type))
+        }
         let equality = TypedExpression(.call(function, [arguments[index], column]), .bool, at: condition.position)
         guard equality.anyComparison?.0 == .equal else { return nil }
         conditions.append(equality)
@@ -78,7 +84,7 @@ extension Planner {
     default: return nil
     }
     guard !subquery.query.columns.contains(where: { $0.expression.callsVolatile }),
-      let (plan, pulled) = pullUp(subquery.essence)
+      let (plan, pulled) = pullUp(rows)
     else { return nil }
     conditions += pulled
     let free = binder.freeSlots(of: BoundQuery(plan: plan, columns: []))
@@ -93,8 +99,8 @@ extension Planner {
   ///
   /// - Parameter single: the plan that answers for one row.
   func keys(of subquery: BoundSubquery, otherwise single: PlanNode) -> PlannedSubquery.Keys? {
-    guard case .exists = subquery.kind, !subquery.outer.isEmpty, case let rows = subquery.essence,
-      rows.isTablesAlone, rows.isRepeatable, let (inner, pulled) = pullUp(rows),
+    guard case .exists = subquery.kind, !subquery.outer.isEmpty, case let rows = essence(of: subquery),
+      isTablesAlone(rows), rows.isRepeatable, let (inner, pulled) = pullUp(rows),
       binder.freeSlots(of: BoundQuery(plan: inner, columns: [])).isEmpty
     else { return nil }
     let keys = pulled.compactMap { hashKey($0, SlotSet(subquery.outer), inner.slots) }
@@ -108,16 +114,18 @@ extension Planner {
   }
 
   /// The plan without its correlated predicates, and those; nil where they cannot be taken out.
-  private func pullUp(_ plan: LogicalPlan) -> (LogicalPlan, [TypedExpression])? {
+  func pullUp(_ plan: LogicalPlan) -> (LogicalPlan, [TypedExpression])? {
     func isFree(_ plan: LogicalPlan) -> Bool { binder.freeSlots(of: BoundQuery(plan: plan, columns: [])).isEmpty }
     switch plan {
     case .filter(let input, let condition):
       guard let (inner, pulled) = pullUp(input) else { return nil }
       let own = inner.slots
       let (kept, correlated) = split(parts(of: condition)) { $0.isSubset(of: own) }
-      if correlated.contains(where: \.hasSubplan) {
-        return nil
+      // Without an equality beside it, a subquery would run for each pair of rows.
+      let keys = (pulled + correlated).filter {
+        $0.equated != nil && !hasCorrelatedSubquery($0) && !slots($0).isDisjoint(with: own)
       }
+      if keys.isEmpty, correlated.contains(where: \.hasSubplan) { return nil }
       let rest = TypedExpression.conjunction(kept).map { LogicalPlan.filter(inner, $0) } ?? inner
       return (rest, pulled + correlated)
     case .project(let input, let items):
@@ -125,26 +133,30 @@ extension Planner {
         return nil
       }
       return (.project(inner, items), pulled)
+    case .join(.inner, let left, let right, let condition?) where !isFree(plan):
+      return pullUp(.filter(.join(.inner, left, right, condition: nil), condition))
     default: return isFree(plan) ? (plan, []) : nil
     }
   }
-}
 
-extension BoundSubquery {
-  /// The plan; of an EXISTS without the ORDER BY, DISTINCT and LIMIT that leave a row where there is one.
-  var essence: LogicalPlan {
-    guard case .exists = kind else { return query.plan }
+  /// The plan; of an EXISTS without the ORDER BY, DISTINCT, GROUP BY and LIMIT that leave a row where there is one.
+  func essence(of subquery: BoundSubquery) -> LogicalPlan {
+    guard case .exists = subquery.kind else { return subquery.query.plan }
     func stripped(_ plan: LogicalPlan) -> LogicalPlan {
       switch plan {
       case .sort(let input, _), .distinct(let input, _): return stripped(input)
       case .limit(let input, let count, nil, _):
-        guard case .int(1...)? = count?.constantValue else { return plan }
-        return stripped(input)
+        switch count.map({ folded(withValues($0)).constantValue }) ?? .null {
+        case .int(1...)?, .null?: return stripped(input)
+        default: return plan
+        }
+      case .aggregate(let node) where node.sets.count == 1 && !node.keys.isEmpty && plan.isRepeatable:
+        return stripped(node.input)
       case .project(let input, let items) where !items.contains(where: \.expression.callsVolatile):
         return stripped(input)
       default: return plan
       }
     }
-    return stripped(query.plan)
+    return stripped(subquery.query.plan)
   }
 }

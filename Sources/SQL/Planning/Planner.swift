@@ -32,6 +32,8 @@ final class Planner {
   var mayMemoize = true
   var workMemoryBytes = 0
   var pureSubqueries: [Int: Bool] = [:]
+  /// By the number of their routine; nil for those that are called.
+  var inlinedFunctions: [UInt32: ScalarFunction?] = [:]
   var pureCommonTables: [Int: Bool] = [:]
   /// Set where the statement was told to end, or its plan wants too much memory: the plan is then not to be run.
   private(set) var isStopped = false
@@ -40,15 +42,21 @@ final class Planner {
   var hasTooManyMembers = false
   /// The subqueries that have become joins.
   var joinedSubqueries: Set<Int> = []
+  /// Those that a lookup asks row by row, which may be chosen instead of the join.
+  var askedSubqueries: Set<Int> = []
   /// What the parameters are, where the plan is for one execution.
   let values: ParameterValues?
   var comparesParameters = false
+  /// A foreign key mostly asks for values that few rows have, or none, however common the average one is.
+  var seeksRareValues = false
   /// Whether a table that was asked for has any, and whether a plan is being made that fetches them late.
   private(set) var hasLongColumns = false
   var isPuttingOff = false
   var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
+  /// How many more may be, within two others.
+  var deepLookupsLeft = 64
   /// While a lookup is planned for `ChosenKeys`: how many different values its column counts as having.
   var assumedDistinct: [FrameSlot: Double] = [:]
   /// No skip scan is planned that is expected to seek so often: see `withFewSeeks`.
@@ -160,17 +168,19 @@ final class Planner {
     let subqueries = binder.subqueries.enumerated().map { id, subquery -> PlannedSubquery in
       let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
       let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
-      var node = plan(subquery.essence, needed: slots(columns), limit: limit)
+      let essence = essence(of: subquery)
+      var node = plan(essence, needed: slots(columns), limit: limit)
       switch subquery.kind {
-      case .exists, .quantified: node = thinned(node, of: subquery.essence, computed: columns)
+      case .exists, .quantified: node = thinned(node, of: essence, computed: columns)
       case .scalar, .array, .column: break
       }
       let isJoined = joinedSubqueries.contains(id)
+      let isAsked = !isJoined || askedSubqueries.contains(id)
       return PlannedSubquery(
         bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
         isJoined: isJoined,
-        keys: isJoined ? nil : keys(of: subquery, otherwise: node),
-        memoize: isJoined ? nil : memoizePlan(of: subquery, columns: columns),
+        keys: isAsked ? keys(of: subquery, otherwise: node) : nil,
+        memoize: isAsked ? memoizePlan(of: subquery, columns: columns) : nil,
         recursions: binder.recursions(aroundSubquery: id))
     }
     let commons = binder.commonTables.indices.map(commonTable)
@@ -198,7 +208,7 @@ final class Planner {
     if let recheck = modification.recheck { needed.formUnion(slots(recheck)) }
     if case .insert = modification.kind {} else { needed.formUnion(slots(modification.returning.map(\.expression))) }
     let source = plan(modification.source, needed: needed)
-    let saved = needed.filter { modification.source.slots.contains($0) }.sorted()
+    let saved = needed.intersection(modification.source.slots).sorted()
     return PlannedModification(
       bound: modification, source: source, mustMaterialize: mustMaterialize(modification, source, setPlaces),
       saved: saved, rowPlaces: places(modification))
@@ -306,7 +316,12 @@ final class Planner {
     case .constants(let rows, let slots):
       let count = Double(rows.count)
       return filtered(PlanNode(.constants(rows, slots: slots), rows: count, cost: count * 0.2), filters)
-    case .function(let function): return filtered(functionScan(function), filters)
+    case .function(let function):
+      // A series is made as quickly as it is read back.
+      if case .set(let set, _)? = function.items.first?.call, set.name == "generate_series" {
+        return filtered(functionScan(function), filters)
+      }
+      return filtered(functionScan(function), of: node, by: filters, needed: needed)
     case .filter(let input, let condition):
       return filter(input, condition, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .project(let input, let items):
@@ -334,15 +349,8 @@ final class Planner {
       let first = withLongColumns(of: node, needed: needed.union(slots(filters))) {
         self.limit(input, count, offset, ties, needed: $0)
       }
-      return filtered(first, filters)
-    case .lock(let lock):
-      tablesOfLocks += lock.targets.map(\.table.id).filter { !tablesOfLocks.contains($0) }
-      let inner = needed.union(slots(filters + node.expressions)).union(lock.targets.map(\.keySlot))
-      let child = plan(lock.input, needed: inner, wanted: wanted, limit: filters.isEmpty ? limit : nil)
-      return filtered(
-        PlanNode(
-          .lock(lock, child), rows: child.rows, startup: child.startup, cost: child.cost + child.rows * 2,
-          order: child.order), filters)
+      return filtered(first, of: node, by: filters, needed: needed)
+    case .lock(let lock): return self.lock(lock, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .barrier(let input): return barrier(input, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .setOperation(let operation):
       let plain = setOperation(operation, needed: needed, filters: filters)
@@ -363,6 +371,22 @@ final class Planner {
     case .working(let id, let slots):
       return filtered(PlanNode(.working(id, slots: slots), rows: 100, cost: 50), filters)
     }
+  }
+
+  /// Rows that the query around leaves out are not locked, as in PostgreSQL.
+  private func lock(_ lock: LockNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?)
+    -> PlanNode
+  {
+    tablesOfLocks += lock.targets.map(\.table.id).filter { !tablesOfLocks.contains($0) }
+    let inner = needed.union(slots(filters + lock.rechecks.map(\.expression))).union(lock.targets.map(\.keySlot))
+    let (below, above) = split(filters, acrossRows: isMovable)
+    let child = plan(lock.input, needed: inner, filters: below, wanted: wanted, limit: above.isEmpty ? limit : nil)
+    var lock = lock
+    lock.rechecks += below.map { .test($0) }
+    return filtered(
+      PlanNode(
+        .lock(lock, child), rows: child.rows, startup: child.startup, cost: child.cost + child.rows * 2,
+        order: child.order), above)
   }
 
   /// The predicates of which `isBelow` holds for their slots, and the others.
@@ -507,6 +531,13 @@ final class Planner {
   /// Whether computing the expression elsewhere, or twice, changes nothing.
   func isMovable(_ expression: TypedExpression) -> Bool {
     !expression.callsVolatile && !expression.hasSubplan
+  }
+
+  /// Whether it has a subquery that may run for each row.
+  func hasCorrelatedSubquery(_ expression: TypedExpression) -> Bool {
+    expression.contains {
+      if case .subplan(let id, _, _) = $0.node { !binder.subqueries[id].outer.isEmpty } else { false }
+    }
   }
 }
 

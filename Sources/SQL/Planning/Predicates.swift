@@ -25,13 +25,22 @@ extension TypedExpression {
   /// Whether a subquery is in it.
   var hasSubplan: Bool { contains { if case .subplan = $0.node { true } else { false } } }
 
-  /// Whether a user's function is in it.
+  /// Whether it is a subquery, or NOT of one.
+  var isSubquery: Bool {
+    switch node {
+    case .subplan: true
+    case .not(let inner): inner.isSubquery
+    default: false
+    }
+  }
+
+  /// Whether a user's function is in it that is not compiled in its place.
   var callsUsersFunction: Bool {
     contains { part in
       switch part.node {
       case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
         .quantified(_, _, let function, _), .nullif(_, _, let function):
-        function.routine != 0
+        function.inlined?.callsUsersFunction ?? (function.routine != 0)
       default: false
       }
     }
@@ -150,6 +159,7 @@ extension TypedExpression {
       case .call(let function, let arguments): return function.isStrict && arguments.contains(where: isNullThen)
       case .cast(_, .function(let function)) where !function.isStrict: return false
       case .cast(let inner, _), .collate(let inner, _): return isNullThen(inner)
+      case .row(let fields, let form): return form.isMissable && fields.allSatisfy(isNullThen)
       default: return false
       }
     }

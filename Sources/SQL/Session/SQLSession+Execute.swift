@@ -291,6 +291,7 @@ extension SQLSession {
   func plan(_ prepared: PreparedStatement, _ binder: Binder) throws(SQLError) -> PlannedStatement {
     let planner = makePlanner(binder)
     planner.mostMembers = prepared.mostMembers
+    planner.seeksRareValues = prepared.isInternal && isActingForKey
     guard let statement = prepared.statement else { preconditionFailure("nothing to plan") }
     prepared.plannedSizes = database.statistics.sizes.generation
     let planned = try SQLSession.plan(statement, binder, planner)

@@ -47,7 +47,7 @@ final class StatementRunner {
     switch plan.body {
     case .query(let node):
       body = .query(try SourceBuilder(state).build(node))
-      let outputs = try compile(plan.columns.map(\.expression))
+      let outputs = try state.compile(plan.columns.map(\.expression), rows: node.rows)
       let slots = outputs.compactMap(\.column)
       self.slots = slots.count == outputs.count ? slots : nil
       self.outputs = outputs

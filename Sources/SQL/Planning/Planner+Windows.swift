@@ -1,0 +1,122 @@
+internal import Syntax
+internal import Values
+
+// Window functions, and how many rows they have to see.
+
+extension Planner {
+  func window(
+    _ window: WindowNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+  ) -> PlanNode {
+    var window = window
+    // Functions that nobody reads are not computed.
+    let used = needed.union(slots(filters))
+    if window.items.contains(where: { !used.contains($0.slot) }), LogicalPlan.window(window).isRepeatable {
+      window.items.removeAll { !used.contains($0.slot) }
+    }
+    var node = window
+    let own = SlotSet(window.items.map(\.slot))
+    guard !own.isEmpty else {
+      return plan(window.input, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    }
+    let (below, above) = split(
+      filters,
+      acrossRows: { filter in
+        !window.partition.isEmpty && reads(filter, only: window.partition, of: window.input.slots.union(own))
+      })
+    var inner = needed.union(slots(above)).subtracting(own)
+    inner.formUnion(slots(window.partition))
+    inner.formUnion(slots(window.order.map(\.expression)))
+    for item in window.items { inner.formUnion(slots(TypedExpression(.window(item.call), .void).children)) }
+    let keys = window.partition.map { SortKey($0) } + window.order
+    var child: PlanNode
+    let last = window.onlyCounts ? lastNumber(.rowNumber, of: window, above) : nil
+    if let last, window.partition.isEmpty {
+      let input = keys.isEmpty ? window.input : .sort(window.input, keys)
+      child = self.limit(input, .constant(.int(last), .int8), nil, nil, needed: inner)
+    } else if let count = enoughWithPeers(window, above) {
+      child = self.limit(.sort(window.input, keys), .constant(.int(count), .int8), nil, keys, needed: inner)
+    } else {
+      if limit != nil, above.isEmpty, Planner.satisfies(keys, wanted) { node.lookahead = window.rowsAhead }
+      let enough = last.map { FirstRows(groups: window.partition, order: window.order, count: Int($0)) }
+      child = plan(
+        telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,
+        limit: node.lookahead == nil ? nil : limit)
+    }
+    let saved = window.input.slots.intersection(inner)
+    if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
+    node.input = .oneRow
+    if let both = joined(node, with: child) { return filtered(both, above) }
+    let cost = child.cost + child.rows * (1 + Double(window.items.count))
+    return filtered(
+      PlanNode(
+        .window(node, child, saved: saved.sorted()), rows: child.rows, startup: child.startup, cost: cost,
+        order: child.order), of: .window(window), having: below, by: above, needed: needed)
+  }
+
+  /// Whether a condition reads the slots of `rows` only within `keys`, so that rows with the same keys pass or fail together.
+  func reads(_ condition: TypedExpression, only keys: [TypedExpression], of rows: SlotSet) -> Bool {
+    let computed = keys.filter { !$0.isColumn }
+    let rest = condition.rewritten { part in
+      computed.contains { $0.isSame(as: part) } ? .constant(.null, part.type) : part
+    }
+    return slots(rest).intersection(rows).isSubset(of: SlotSet(keys.compactMap(\.columnSlot)))
+  }
+
+  /// One node for a window that is written twice, so that its rows are kept once.
+  private func joined(_ window: WindowNode, with child: PlanNode) -> PlanNode? {
+    guard case .window(var first, let input, let saved) = child.kind, first.lookahead == nil, window.lookahead == nil,
+      first.hasKeys(of: window), first.frame.isSame(as: window.frame),
+      slots(LogicalPlan.window(window).expressions).isDisjoint(with: SlotSet(first.items.map(\.slot)))
+    else { return nil }
+    first.items += window.items
+    return PlanNode(
+      .window(first, input, saved: saved), rows: child.rows, startup: child.startup,
+      cost: child.cost + child.rows * Double(window.items.count), order: child.order)
+  }
+
+  /// `rank() OVER (ORDER BY …) <= 10`: how many rows, with the peers of the last, decide all that the filters let through.
+  private func enoughWithPeers(_ window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
+    guard window.partition.isEmpty, !window.order.isEmpty, let ahead = window.rowsAhead,
+      LogicalPlan.window(window).isRepeatable
+    else { return nil }
+    let first = lastNumber(.denseRank, of: window, filters).flatMap { $0 <= 1 ? $0 : nil }
+    let last = first ?? lastNumber(.rank, of: window, filters)
+    // What looks ahead does so from the last peer, whose number is not known.
+    if let last, ahead == 0 { return last }
+    return lastNumber(.rowNumber, of: window, filters).map { min($0, .max - Int64(ahead)) + Int64(ahead) }
+  }
+
+  /// `row_number() OVER (ORDER BY …) <= 10` is a limit: the number of the last row that the filters may let through.
+  private func lastNumber(_ function: WindowFunction, of window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
+    let numbers = SlotSet(window.items.filter { $0.counting == function }.map(\.slot))
+    let ends = KeyConditions.find(filters, own: numbers) { self.slots($0) }.compactMap { condition -> Int64? in
+      guard condition.subject.isColumn, case .int(let last)? = condition.end(isLower: false)?.constantValue else {
+        return nil
+      }
+      return max(last, 0)
+    }
+    return ends.min()
+  }
+}
+
+extension WindowNode {
+  /// How many rows behind its peers a row's values depend on; nil if that may be all.
+  fileprivate var rowsAhead: Int? {
+    var most = 0
+    for item in items where item.counting == nil {
+      switch item.call.function {
+      case .ranking(.lag), .ranking(.lead):
+        let offset = item.call.arguments.count > 1 ? item.call.arguments[1].constantValue : .int(1)
+        guard case .int(let distance)? = offset, distance.magnitude <= 1000 else { return nil }
+        most = max(most, Int(distance.magnitude))
+      case .aggregate, .ranking(.firstValue), .ranking(.lastValue), .ranking(.nthValue):
+        switch frame.end {
+        case .currentRow, .preceding: break
+        default: return nil
+        }
+      default: return nil
+      }
+    }
+    return most
+  }
+}
