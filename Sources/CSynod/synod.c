@@ -143,6 +143,11 @@ int synod_lock_exclusively(int fd) {
   return result < 0 ? errno : 0;
 }
 
+void synod_unlock(int fd) {
+  struct flock lock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+  fcntl(fd, F_OFD_SETLK, &lock);
+}
+
 static uint64_t nanoseconds(clockid_t clock) {
   struct timespec time;
   clock_gettime(clock, &time);

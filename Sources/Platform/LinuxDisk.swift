@@ -84,7 +84,7 @@ package struct LinuxDisk: Disk {
   package func lock(_ path: String) throws(DiskError) -> any DiskFile {
     let descriptor = unsafe synod_open_file(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw DiskError(errno: errno, operation: "open", path: path) }
-    let file = LinuxFile(descriptor, path: path, isDirect: false)
+    let file = LinuxFile(descriptor, path: path, isDirect: false, locker: getpid())
     let code = synod_lock_exclusively(descriptor)
     guard code == 0 else {
       file.close()
@@ -125,8 +125,11 @@ final class LinuxFile: DiskFile {
   private let descriptor: Atomic<Int32>
   /// Closed with the file: see `LinuxDisk.lock`.
   private let companion = Atomic<Int32>(-1)
+  /// The process that locked it. A child has the descriptors too, until it runs its program, so closing alone frees nothing.
+  private let locker: pid_t?
 
-  init(_ descriptor: Int32, path: String, isDirect: Bool) {
+  init(_ descriptor: Int32, path: String, isDirect: Bool, locker: pid_t? = nil) {
+    self.locker = locker
     self.descriptor = Atomic(descriptor)
     self.path = path
     self.isDirect = isDirect
@@ -217,8 +220,12 @@ final class LinuxFile: DiskFile {
 
   func close() {
     let old = descriptor.exchange(-1, ordering: .relaxed)
-    if old >= 0 { Glibc.close(old) }
     let other = companion.exchange(-1, ordering: .relaxed)
+    if let locker, locker == getpid() {
+      if other >= 0 { flock(other, LOCK_UN) }
+      if old >= 0 { synod_unlock(old) }
+    }
+    if old >= 0 { Glibc.close(old) }
     if other >= 0 { Glibc.close(other) }
   }
 

@@ -114,6 +114,22 @@ import Testing
     }
   }
 
+  /// As a child has them that another thread is starting.
+  @Test func copiesOfItsDescriptorsKeepNoLock() throws {
+    try withDirectory { directory in
+      let lock = try disk.lock(directory + "/LOCK")
+      let copies = try disk.list("/proc/self/fd").filter { name in
+        var target = [CChar](repeating: 0, count: 256)
+        return readlink("/proc/self/fd/" + name, &target, 255) > 0
+          && target.starts(with: directory.utf8CString.dropLast())
+      }.compactMap { Int32($0).map(dup) }
+      defer { for copy in copies { close(copy) } }
+      #expect(copies.count == 2)
+      lock.close()
+      try disk.lock(directory + "/LOCK").close()
+    }
+  }
+
   @Test func errorsNameTheOperationAndThePath() {
     do throws(DiskError) {
       _ = try disk.open("/nowhere/file", .read)

@@ -219,14 +219,30 @@ import Testing
     #expect(node.earlier.count == 64 && !node.isBehind(heard))
   }
 
-  /// A directory, or an address, of another cluster is said on both sides.
-  @Test func nodesOfTwoClustersSaySo() throws {
+  @Test func aHelloThatChangesBeforeItIsAnsweredIsSaidAgain() throws {
     let first = try Process(node: 1, secret: "a")
     defer { first.network.stop() }
-    first.network.changeHello { try? $0.members.found(by: [.init(node: NodeID(1), isWitness: false)]) }
-    let second = try Process(node: 2, secret: "b", join: [first.address])
+    var options = PeerNetwork.Options(listen: try SocketAddress(literal: "127.0.0.1", port: 0))
+    options.join = [first.address]
+    let made = Mutex<PeerNetwork?>(nil)
+    // It names no address, so its own stream is the only one.
+    let second = try PeerNetwork(
+      options, hello: PeerHello(members: Members(node: NodeID(2))), log: { _ in },
+      heard: { _ in made.withLock { $0.take() }?.changeHello { $0.asksToJoin = true } })
+    defer { second.stop() }
+    made.withLock { $0 = second }
+    second.start()
+    #expect(eventually { first.network.heardNodes.map(\.asksToJoin) == [true] })
+  }
+
+  /// A directory, or an address, of another cluster is said on both sides.
+  @Test func nodesOfTwoClustersSaySo() throws {
+    let first = try Process(node: 1, secret: "a") { try $0.found(by: [.init(node: NodeID(1), isWitness: false)]) }
+    defer { first.network.stop() }
+    let second = try Process(node: 2, secret: "b", join: [first.address]) {
+      try $0.found(by: [.init(node: NodeID(2), isWitness: false)])
+    }
     defer { second.network.stop() }
-    second.network.changeHello { try? $0.members.found(by: [.init(node: NodeID(2), isWitness: false)]) }
     #expect(
       eventually { first.said.contains { $0.contains("node 2") && $0.contains("is of cluster") } }, "\(first.said)")
   }

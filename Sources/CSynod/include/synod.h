@@ -42,6 +42,8 @@ int synod_is_filled(int fd);
 /// An exclusive, non-blocking lock of the whole file that belongs to the open file description
 /// (F_OFD_SETLK); 0 or errno. EAGAIN when another holder has it.
 int synod_lock_exclusively(int fd);
+/// Gives that lock back, also for every copy of the descriptor.
+void synod_unlock(int fd);
 /// Nanoseconds of CLOCK_BOOTTIME (counts suspended time), CLOCK_REALTIME, and this process's CPU time.
 uint64_t synod_boot_nanoseconds(void);
 uint64_t synod_wall_nanoseconds(void);

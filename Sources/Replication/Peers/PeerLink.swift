@@ -31,6 +31,8 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
   private var parser = PeerFrameParser()
   private var node: NodeID?
   private var isOpen = false
+  /// The hello that the stream began with, until it is answered.
+  private var greeting: [UInt8]?
   private var attempts: UInt64 = 0
   private var lastHeard: UInt64 = 0
   /// Its own address, or another cluster's: not tried again for long.
@@ -198,7 +200,9 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
 
   private func greet(_ connection: StreamConnection) {
     isOpen = true
-    connection.send(PeerFrameHeader.frame(.hello, head: network.hello.encoded(), recordsSizeBytes: 0))
+    let hello = network.hello.encoded()
+    greeting = hello
+    connection.send(PeerFrameHeader.frame(.hello, head: hello, recordsSizeBytes: 0))
   }
 
   /// Gives a silent stream up.
@@ -236,6 +240,8 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
       queue.connection = connection
       queue.isSecure = network.options.client != nil
     }
+    // Until now nothing was queued.
+    if let said = greeting.take(), said != network.hello.encoded() { sayHello() }
   }
 
   func woken(_ connection: StreamConnection) { pass(connection) }
