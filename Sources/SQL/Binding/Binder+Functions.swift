@@ -71,11 +71,11 @@ extension Binder {
       }
       resolved = try resolve(key, arguments, call, among: named?.routines, at: position)
     }
-    let calledBefore = callsVolatileRoutines
+    let calledBefore = routineVolatility
     note(call, resolved, arguments)
     if case .scalar(let function) = resolved.function, let own = inlining(function, resolved.arguments) {
       resolved.function = .scalar(own.function)
-      callsVolatileRoutines = calledBefore || own.callsVolatileRoutines
+      routineVolatility = max(calledBefore, own.routineVolatility)
     }
     switch resolved.function {
     case .scalar:

@@ -35,10 +35,9 @@ extension Binder {
     else { return nil }
     inlinedQueries += 1
     let before = (subqueries, commonTables, repeatedTables, scannedTables, uses, rowGuards, relationsUsed)
-    let calledVolatile = callsVolatileRoutines
-    callsVolatileRoutines = false
-    defer { callsVolatileRoutines = calledVolatile }
-    if let found = try? rows(of: routine, query, given, caller), !callsVolatileRoutines,
+    let calledBefore = exchange(&routineVolatility, with: .immutable)
+    defer { routineVolatility = max(calledBefore, min(routineVolatility, .stable)) }
+    if let found = try? rows(of: routine, query, given, caller), routineVolatility != .volatile,
       found.slots.map({ slotTypes[$0].id }) == function.columns.map(\.type)
     {
       return found

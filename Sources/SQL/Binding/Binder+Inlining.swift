@@ -10,7 +10,7 @@ extension Binder {
   /// The function as its expression; nil where it is to be called.
   func inlining(
     _ function: ScalarFunction, _ arguments: [TypedExpression]
-  ) -> (function: ScalarFunction, callsVolatileRoutines: Bool)? {
+  ) -> (function: ScalarFunction, routineVolatility: Volatility)? {
     // What is stored is compared with what is written, by the function's name.
     guard function.routine != 0, !isStored, meanings == nil,
       let routine = catalog.routine(ObjectID(function.routine)), routine.isInlinable,
@@ -28,7 +28,7 @@ extension Binder {
       !routine.isStrict || body.isNullWithAny(of: arguments.count)
     else { return nil }
     if inner.mayPass { mayPass = true }
-    return (function.inlining(body), inner.callsVolatileRoutines)
+    return (function.inlining(body), inner.routineVolatility)
   }
 
   private func body(_ value: Syntax.Expression, _ routine: RoutineDescriptor) throws(SQLError) -> TypedExpression {

@@ -62,8 +62,8 @@ package final class Binder {
   var rowGuards: [FrameSlot: RowGuard] = [:]
   /// The variables of the function whose statement it is.
   var variables: VariableNames?
-  /// Whether a function of the user's is called that may change something.
-  var callsVolatileRoutines = false
+  /// The greatest of the user's functions that are called.
+  var routineVolatility = Volatility.immutable
   /// Whether a constant has a word like 'now', also one of a view or of a function that is inlined.
   var mayPass = false
   /// The functions whose expressions or queries this is within (Binder+Inlining.swift).

@@ -338,7 +338,7 @@ extension Binder {
   /// The function of the user's that an expression calls, if it does.
   private func note(_ number: UInt32, _ volatility: Volatility) -> RoutineDescriptor? {
     guard number != 0, let routine = catalog.routine(ObjectID(number)) else { return nil }
-    if volatility != .immutable { callsVolatileRoutines = true }
+    routineVolatility = max(routineVolatility, volatility)
     routinesUsed.insert(routine.id)
     return routine
   }

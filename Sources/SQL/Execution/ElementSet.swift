@@ -26,10 +26,9 @@ final class ElementSet: @unchecked Sendable {
     self.order = order
     self.array = try CompiledExpression(array)
     self.type = type
-    // A function with its owner's rights changes them at each call.
-    readsSettings =
-      !array.callsUsersFunction
-      && array.contains { if case .call(let function, _) = $0.node { function.volatility == .stable } else { false } }
+    readsSettings = array.contains {
+      if case .call(let function, _) = $0.node { function.volatility == .stable } else { false }
+    }
   }
 
   /// The expression with sets in the place of such tests.

@@ -17,6 +17,7 @@ extension ExecutionState {
 
   func compile(condition: TypedExpression, round: Round? = nil) throws(SQLError) -> CompiledExpression {
     let hashed = try ElementSet.hashing(in: condition, self)
-    return try CompiledExpression(try SteadyValue.keeping(in: hashed, self, round: round), asCondition: true)
+    return try CompiledExpression(
+      try SteadyValue.keeping(in: hashed, self, round: round, isCondition: true), asCondition: true)
   }
 }

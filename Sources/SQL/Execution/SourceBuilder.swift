@@ -75,9 +75,9 @@ struct SourceBuilder {
         isSteady: kept.isSteady)
       if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
       return join
-    case .materialize(let input, let slots):
+    case .materialize(let input, let slots, let isUnderJoin):
       return MaterializeSource(
-        state, try source(of: input), slots, isSteady: input.isSteady, renewsItself: node.isSteady)
+        state, try source(of: input), slots, isSteady: input.isSteady, renewsItself: !isUnderJoin)
     case .memoize(let input, let plan): return MemoizeSource(state, try source(of: input), plan)
     case .thinning(let input, let slots): return ThinningSource(state, try source(of: input), slots)
     case .aggregate(let aggregate, let input, let strategy):

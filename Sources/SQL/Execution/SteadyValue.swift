@@ -32,12 +32,14 @@ final class SteadyValue: @unchecked Sendable {
 
   /// The expression with its largest such parts kept.
   static func keeping(
-    in expression: TypedExpression, _ state: ExecutionState, round: Round? = nil
+    in expression: TypedExpression, _ state: ExecutionState, round: Round? = nil, isCondition: Bool = false
   ) throws(SQLError) -> TypedExpression {
     // A function of the user's may change what others tell of the catalog.
-    guard expression.contains({ isKept($0, round) }), !state.plan.callsVolatileRoutines else { return expression }
+    guard expression.contains({ isKept($0, round, inCondition: isCondition) }),
+      state.plan.routineVolatility != .volatile
+    else { return expression }
     func replaced(_ part: TypedExpression, _ round: Round?) throws(SQLError) -> TypedExpression {
-      guard isKept(part, round) else {
+      guard isKept(part, round, inCondition: isCondition) else {
         return try part.mapChildren { (child) throws(SQLError) in try replaced(child, round) }
       }
       let steady =
@@ -50,9 +52,9 @@ final class SteadyValue: @unchecked Sendable {
     return try replaced(expression, round)
   }
 
-  /// Whether it does some work, over nothing but constants, parameters, and the rows around a round. Functions of users run as
-  /// often as they are called, but for those that are compiled in their place.
-  static func isKept(_ expression: TypedExpression, _ round: Round? = nil) -> Bool {
+  /// Whether it does some work, over nothing but constants, parameters, and the rows around a round. Functions of users count
+  /// in a condition, which an index would compute once too, and where they are compiled in their place.
+  static func isKept(_ expression: TypedExpression, _ round: Round? = nil, inCondition: Bool = false) -> Bool {
     switch expression.node {
     case .call, .cast(_, .function): break
     case .cast(let inner, _) where !inner.children.isEmpty: break
@@ -65,7 +67,7 @@ final class SteadyValue: @unchecked Sendable {
       case .constant, .parameter, .array, .coalesce, .nullif: false
       case .column(let slot): round?.own.contains(slot) ?? true
       case .call(let function, _), .cast(_, .function(let function)):
-        !isBuiltIn(function)
+        !isBuiltIn(function) && (!inCondition || function.volatility == .volatile)
       case .cast: false
       default: true
       }

@@ -30,7 +30,7 @@ final class JoinPlanner {
   }
   private lazy var steady = planner.steadyRelations(of: cluster)
   private lazy var isRepeatable: Bool =
-    !planner.binder.callsVolatileRoutines && !cluster.conditions.contains(where: \.expression.callsVolatile)
+    planner.binder.routineVolatility != .volatile && !cluster.conditions.contains(where: \.expression.callsVolatile)
     && cluster.leaves.allSatisfy { $0.plan.isRepeatable && !($0.on + $0.filters).contains(where: \.callsVolatile) }
   private var lookups: [LookupKey: PlanNode?] = [:]
   /// Those that were planned for a relation, with what they were planned of.

@@ -186,7 +186,7 @@ package indirect enum PhysicalOperator: Sendable {
   case hashJoin(
     JoinKind, probe: PlanNode, build: PlanNode, keys: [HashKey], condition: TypedExpression?, buildSlots: [FrameSlot],
     probeSlots: [FrameSlot])
-  case materialize(PlanNode, slots: [FrameSlot])
+  case materialize(PlanNode, slots: [FrameSlot], isUnderJoin: Bool = true)
   case memoize(PlanNode, MemoizePlan)
   /// Without most of the rows that repeat others in these slots.
   case thinning(PlanNode, slots: [FrameSlot])
@@ -283,8 +283,8 @@ package struct PlannedStatement: Sendable {
   package var subqueries: [PlannedSubquery]
   package var commonTables: [PlannedCommonTable]
   package var relations: Set<ObjectID>
-  /// Whether a function of the user's is called that may write.
-  package var callsVolatileRoutines = false
+  /// The greatest of the user's functions that are called.
+  package var routineVolatility = Volatility.immutable
   /// Whether parameters stand where their values could change the plan.
   package var comparesParameters = false
   /// The tables of FOR UPDATE and its kin.
@@ -296,7 +296,7 @@ extension PhysicalOperator {
     switch self {
     case .oneRow, .empty, .scan, .system, .values, .constants, .function, .common, .working: []
     case .filter(let input, _), .gate(let input, _), .project(let input, _), .projectSet(let input, _),
-      .materialize(let input, _), .memoize(let input, _), .thinning(let input, _),
+      .materialize(let input, _, _), .memoize(let input, _), .thinning(let input, _),
       .aggregate(_, let input, _), .window(_, let input, _), .distinct(let input, _, _, _), .sort(let input, _, _, _),
       .topN(let input, _, _, _, _), .limit(let input, _, _, _), .lock(_, let input):
       [input]

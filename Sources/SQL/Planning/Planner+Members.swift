@@ -84,7 +84,7 @@ extension Planner {
     own.isOnly = true
     own.isMember = true
     guard let places = RowShape(table, in: scan.table).places else {
-      return read(own, needed: needed, filters: filters, wanted: wanted, limit: limit)
+      return plan(.scan(own), needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
     own.base = memberSlots(table, of: scan)
     var items: [(slot: FrameSlot, expression: TypedExpression)] = []

@@ -80,9 +80,9 @@ extension Planner {
     guard node.rows * Double(16 * saved.count) <= Double(workMemoryBytes) else { return filtered(node, filters) }
     var steady = node
     steady.isSteady = true
-    var kept = PlanNode(
-      .materialize(steady, slots: saved), rows: node.rows, startup: node.startup, cost: node.cost, order: node.order)
-    kept.isSteady = true
+    let kept = PlanNode(
+      .materialize(steady, slots: saved, isUnderJoin: false), rows: node.rows, startup: node.startup, cost: node.cost,
+      order: node.order)
     return filtered(kept, filters)
   }
 
@@ -104,10 +104,10 @@ extension Planner {
   }
 
   /// Whether, within a statement, rows and values depend on slots and the rounds of recursions alone, and computing them does
-  /// nothing else. Functions of users run as often as they are called.
+  /// nothing else. Functions of users are taken at their word.
   func isPure(_ plan: LogicalPlan, _ expressions: [TypedExpression]) -> Bool {
     guard !StackGuard.isLow else { return false }
-    var isPure = !binder.callsVolatileRoutines && plan.isRepeatable && expressions.allSatisfy(self.isPure)
+    var isPure = binder.routineVolatility != .volatile && plan.isRepeatable && expressions.allSatisfy(self.isPure)
     plan.forEachNode { node in
       isPure = isPure && !mustStop() && readsSameRows(node) && node.expressions.allSatisfy(self.isPure)
     }
@@ -115,7 +115,7 @@ extension Planner {
   }
 
   func isPure(_ expression: TypedExpression) -> Bool {
-    guard !expression.callsVolatile, !expression.callsUsersFunction else { return false }
+    guard !expression.callsVolatile, !expression.callsRoutines({ $0 == .volatile }) else { return false }
     return !expression.contains { part in
       guard case .subplan(let id, _, _) = part.node else { return false }
       let isPure = pureSubqueries[id] ?? isPure(binder.subqueries[id].query)
@@ -130,8 +130,6 @@ extension Planner {
     switch node {
     // Sequences are among them, which are read as they are now.
     case .system, .lock: return false
-    case .function(let function), .projectSet(_, let function):
-      return function.items.allSatisfy { if case .set(let set, _) = $0.call { set.routine == 0 } else { true } }
     case .common(let id, _, _):
       if let known = pureCommonTables[id] { return known }
       guard case .query(let query) = binder.commonTables[id].body else { return true }
@@ -139,7 +137,7 @@ extension Planner {
       pureCommonTables[id] = isPure
       return isPure
     case .oneRow, .scan, .values, .constants, .filter, .project, .join, .aggregate, .window, .distinct, .sort, .barrier,
-      .limit, .setOperation, .recursive, .working:
+      .function, .projectSet, .limit, .setOperation, .recursive, .working:
       return true
     }
   }

@@ -187,7 +187,7 @@ final class Planner {
     return PlannedStatement(
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
-      callsVolatileRoutines: binder.callsVolatileRoutines,
+      routineVolatility: binder.routineVolatility,
       comparesParameters: comparesParameters, tablesOfLocks: tablesOfLocks)
   }
 

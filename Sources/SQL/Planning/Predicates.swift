@@ -35,12 +35,15 @@ extension TypedExpression {
   }
 
   /// Whether a user's function is in it that is not compiled in its place.
-  var callsUsersFunction: Bool {
+  var callsUsersFunction: Bool { callsRoutines { _ in true } }
+
+  /// The same of those whose volatility counts.
+  func callsRoutines(_ counts: (Volatility) -> Bool) -> Bool {
     contains { part in
       switch part.node {
       case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
         .quantified(_, _, let function, _), .nullif(_, _, let function):
-        function.inlined?.callsUsersFunction ?? (function.routine != 0)
+        function.inlined?.callsRoutines(counts) ?? (function.routine != 0 && counts(function.volatility))
       default: false
       }
     }

@@ -310,21 +310,8 @@ private struct ComputationMaker {
       }
     }
     if isApart || activation.needsSnapshot(value) { throw NotComputed() }
-    if value.callsRoutines() { callsRoutines = true }
+    if value.callsUsersFunction { callsRoutines = true }
     return value
-  }
-}
-
-extension TypedExpression {
-  /// Whether it calls functions of the user's, but for those that are compiled in their place.
-  func callsRoutines(_ counts: (Volatility) -> Bool = { _ in true }) -> Bool {
-    contains { node in
-      switch node.node {
-      case .call(let function, _), .cast(_, .function(let function)):
-        function.routine != 0 && function.inlined?.callsRoutines(counts) ?? counts(function.volatility)
-      default: false
-      }
-    }
   }
 }
 

@@ -310,7 +310,10 @@ extension SQLSession {
     let outerLasting = routines.lastingSettings
     routines.lastingSettings = []
     var hasEnded = false
+    let outerGeneration = settings.generation
+    var ownGeneration: UInt64?
     defer {
+      let isUnchanged = settings.generation == ownGeneration
       if isDefiner { routines.definers -= 1 }
       // SET without LOCAL outlives the call, unless that fails.
       let kept = hasEnded ? routines.lastingSettings : []
@@ -320,6 +323,8 @@ extension SQLSession {
         // SET LOCAL within the call ends with it.
         if !localSettings.isEmpty || !outerLocal.isEmpty { localSettings[name] = outerLocal[name] }
       }
+      // A setting that was not there is empty now.
+      if isUnchanged, kept.isEmpty, old.allSatisfy({ $0.value != nil }) { settings.resume(generation: outerGeneration) }
     }
     if isDefiner { routines.definers += 1 }
     // What the function sets, its caller must be allowed to set; but for the owner's own name.
@@ -333,6 +338,7 @@ extension SQLSession {
       old.append(("role", settings.value("role")))
       settings.set("role", owner)
     }
+    ownGeneration = settings.generation
     let result = try inSnapshot(routine, body)
     hasEnded = true
     return result

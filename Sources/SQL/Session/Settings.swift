@@ -207,8 +207,9 @@ struct Settings: Sendable {
   /// What was ever set, by names in small letters; the rest is as it is defined. Few, for each transaction that sets one has
   /// a copy.
   private(set) var values: SettingValues
-  /// Another number after each change.
+  /// The same number stands for the same values.
   private(set) var generation: UInt64 = 0
+  private var changes: UInt64 = 0
   /// Another number after each change by which a statement's text may mean something else. Many applications set a tenant, a
   /// role or a time limit in each transaction.
   private(set) var meaning: UInt64 = 0
@@ -460,7 +461,8 @@ struct Settings: Sendable {
   private mutating func store(_ name: String, _ value: String?) {
     guard !Self.isSame(self.value(name), value) else { return }
     values[name] = value
-    generation &+= 1
+    changes &+= 1
+    generation = changes
     // Kept plans compare those by themselves.
     if SettingValues.isRoleOrPath(name) { return }
     if Self.hasMeaning(name) { meaning &+= 1 }
@@ -483,6 +485,8 @@ struct Settings: Sendable {
     let name = Self.folded(name)
     store(name, initialValue(name) ?? (isOwn(name) ? "" : nil))
   }
+  /// All values are again those of an earlier generation: what was kept for it holds.
+  mutating func resume(generation earlier: UInt64) { generation = earlier }
   /// Goes back to earlier `values`, and returns the names of those that are others now. A setting of an application's own that
   /// was once set is there to the session's end, and empty where it has no value.
   mutating func restore(_ earlier: SettingValues) -> [String] {

@@ -42,7 +42,7 @@ final class StatementRunner {
     returnsRows = plan.returnsRows
     state = try ExecutionState(plan, services: session, measuring: measuring)
     unsafe state.transaction = session.transaction
-    state.isViewed = plan.callsVolatileRoutines || plan.readsWhatItWrites
+    state.isViewed = plan.routineVolatility != .immutable || plan.readsWhatItWrites
     try state.prepare()
     switch plan.body {
     case .query(let node):
