@@ -54,6 +54,8 @@
     package static let stamped: UInt8 = 5
     /// The storages of tables that a definition has written anew, without a change of a row: u32 each, little endian.
     package static let rewritten: UInt8 = 16
+    /// The same for those whose rows the transaction has changed, too.
+    package static let replaced: UInt8 = 17
   }
 }
 

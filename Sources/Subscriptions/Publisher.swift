@@ -75,8 +75,8 @@ final class Publisher {
       missing: publications.filter { !known.contains($0) })
   }
 
-  /// How a table is copied, as the publications send it; nil where they do not.
-  func source(_ table: PublishedNames.Table, _ publications: [String]) throws(SQLError) -> Source? {
+  /// How the tables are copied that the publications send.
+  func sources(_ publications: [String]) throws(SQLError) -> [PublishedNames.Table: Source] {
     let hasParts = version >= 150_000
     let isStored = version >= 120_000 ? " AND a.attgenerated = ''" : ""
     let isSent = hasParts ? " AND a.attname = ANY (t.attnames)" : ""
@@ -84,12 +84,17 @@ final class Publisher {
       """
       SELECT c.relkind, (SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY a.attnum) \
       FROM pg_catalog.pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped\(isStored)\(isSent)), \
-      \(hasParts ? "t.rowfilter" : "NULL") FROM pg_catalog.pg_publication_tables t \
+      \(hasParts ? "t.rowfilter" : "NULL"), t.schemaname, t.tablename FROM pg_catalog.pg_publication_tables t \
       JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname \
       JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename \
-      WHERE t.pubname IN (\(Self.list(publications))) AND t.schemaname = \(SQLWriter.literal(table.schema)) \
-      AND t.tablename = \(SQLWriter.literal(table.name))
+      WHERE t.pubname IN (\(Self.list(publications)))
       """)
+    return Dictionary(grouping: found) { PublishedNames.Table(schema: $0[3] ?? "", name: $0[4] ?? "") }
+      .reduce(into: [:]) { $0[$1.key] = Self.source($1.key, $1.value) }
+  }
+
+  /// - Parameter found: a row for each publication that has the table.
+  private static func source(_ table: PublishedNames.Table, _ found: [[String?]]) -> Source? {
     guard let first = found.first, let columns = first[1] else { return nil }
     let conditions = found.map { $0[2] }
     // Rows that any of the publications sends.

@@ -187,9 +187,10 @@ final class SubscriptionWorker: Sendable {
     let place = try publisher.createSlot(copySlot, usesSnapshot: true)
     // The transaction keeps its snapshot.
     try publisher.dropSlot(copySlot)
+    let sources = try publisher.sources(subscription.publications)
     for table in due {
       guard mayGoOn else { return }
-      try copy(table.id, table.name, at: place, publisher, work)
+      try copy(table.id, table.name, sources[table.name], at: place, publisher, work)
     }
     note { ($0.table, $0.copiedRows) = (nil, 0) }
   }
@@ -198,10 +199,11 @@ final class SubscriptionWorker: Sendable {
   var copySlot: String { "pg_\(subscription.id.rawValue)_sync_\(UInt64(database.options.cluster, radix: 16) ?? 0)" }
 
   private func copy(
-    _ table: ObjectID, _ name: PublishedNames.Table, at place: UInt64, _ publisher: Publisher,
+    _ table: ObjectID, _ name: PublishedNames.Table, _ source: Publisher.Source?, at place: UInt64,
+    _ publisher: Publisher,
     _ work: SubscriptionSession
   ) throws(SQLError) {
-    guard let source = try publisher.source(name, subscription.publications) else {
+    guard let source else {
       throw SQLError(
         .undefinedTable, "the publisher sends no table \"\(name.schema).\(name.name)\" any more",
         hint: "ALTER SUBSCRIPTION \(SQLWriter.quoted(subscription.name)) REFRESH PUBLICATION.")

@@ -60,8 +60,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   /// Parts of the key space that this transaction has made, by a number of the caller's: nobody else knows of them before
   /// it commits, so that what is put there needs neither lock nor search.
   package var ownSpaces: Set<UInt32> = []
-  /// Those of them that hold the rows of a table as they were before, written anew (`WriteBatch.MetadataTag.rewritten`).
-  package var rewrittenSpaces: Set<UInt32> = []
+  /// Those of them into which a table was written anew, and whether its rows are as before (`WriteBatch.MetadataTag.rewritten`).
+  package var rewrittenSpaces: [UInt32: Bool] = [:]
   var savepointSerial: UInt64 = 0
   /// Where it commits, once it is sequenced; zero before.
   package internal(set) var version = Version.zero

@@ -72,13 +72,7 @@ package enum CatalogStore {
     var edit = CatalogEdit()
     var found = Set<ObjectID>(minimumCapacity: old.records.entries.count)
     try forEach(transaction, KeySpace.catalogObjects) { (key, value) throws(SQLError) in
-      guard key.count == 7 else { throw CatalogReader.damaged("a key of \(key.count) bytes") }
-      guard let kind = CatalogObjectKind(rawValue: key[2]) else {
-        throw SQLError(
-          .objectNotInState, "the catalog has objects of kind \(key[2]), which this program does not know",
-          hint: "Open the database with the program that wrote it, or a later one.")
-      }
-      var id = ObjectID(key[3...].reduce(0) { $0 << 8 | UInt32($1) })
+      var (kind, id) = try object(key)
       if old.records.entries[id]?.bytes != value {
         let record = try CatalogRecord(kind, value)
         id = record.id
@@ -89,9 +83,7 @@ package enum CatalogStore {
     for (id, _) in old.records.entries where !found.contains(id) { edit.entries[id] = .some(nil) }
     var comments = CatalogSnapshot.Comments()
     try forEach(transaction, KeySpace.comments) { (key, value) throws(SQLError) in
-      guard key.count == 10 else { throw CatalogReader.damaged("a comment's key of \(key.count) bytes") }
-      let words = [2, 6].map { start in key[start..<start + 4].reduce(UInt32(0)) { $0 << 8 | UInt32($1) } }
-      comments[.init(ObjectID(words[0]), Int(words[1]))] = String(decoding: value, as: UTF8.self)
+      comments[try comment(key)] = String(decoding: value, as: UTF8.self)
     }
     var access = AccessLists()
     try forEach(transaction, KeySpace.accessLists) { (key, value) throws(SQLError) in
@@ -100,6 +92,44 @@ package enum CatalogStore {
     edit.change(old.comments, to: comments)
     edit.change(old.access, to: access)
     return CatalogSnapshot(version: version, edit, of: old)
+  }
+
+  /// What a commit's writes to the catalog make of it, by their keys; nil where it is to be read instead.
+  static func edit(_ writes: [[UInt8]: [UInt8]?], of old: CatalogSnapshot) throws(SQLError) -> CatalogEdit? {
+    var edit = CatalogEdit()
+    for (key, value) in writes {
+      if key.starts(with: KeySpace.comments.lower) {
+        edit.comments[try comment(key)] = .some(value.map { String(decoding: $0, as: UTF8.self) })
+      } else if key.starts(with: KeySpace.accessLists.lower) {
+        edit.access[try AccessKey(key: key)] = .some(
+          try value.map { (bytes) throws(SQLError) in try AccessList(bytes) })
+      } else if key.starts(with: KeySpace.catalogObjects.lower) {
+        let (kind, id) = try object(key)
+        let entry = try value.map { (bytes) throws(SQLError) in
+          CatalogRecords.Entry(try CatalogRecord(kind, bytes), bytes: bytes)
+        }
+        let known = old.records[id]
+        guard entry?.record.id ?? id == id, known?.key ?? key == key else { return nil }
+        if entry != nil || known != nil { edit.entries[id] = .some(entry) }
+      }
+    }
+    return edit
+  }
+
+  private static func object(_ key: [UInt8]) throws(SQLError) -> (kind: CatalogObjectKind, id: ObjectID) {
+    guard key.count == 7 else { throw CatalogReader.damaged("a key of \(key.count) bytes") }
+    guard let kind = CatalogObjectKind(rawValue: key[2]) else {
+      throw SQLError(
+        .objectNotInState, "the catalog has objects of kind \(key[2]), which this program does not know",
+        hint: "Open the database with the program that wrote it, or a later one.")
+    }
+    return (kind, ObjectID(key[3...].reduce(0) { $0 << 8 | UInt32($1) }))
+  }
+
+  private static func comment(_ key: [UInt8]) throws(SQLError) -> CatalogSnapshot.CommentKey {
+    guard key.count == 10 else { throw CatalogReader.damaged("a comment's key of \(key.count) bytes") }
+    let words = [2, 6].map { start in key[start..<start + 4].reduce(UInt32(0)) { $0 << 8 | UInt32($1) } }
+    return .init(ObjectID(words[0]), Int(words[1]))
   }
 
   private static func forEach(

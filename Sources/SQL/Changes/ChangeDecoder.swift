@@ -12,7 +12,7 @@ internal import Values
 //
 // 1. A row before its change is read from the store as it was: the log itself has none, and commits pay nothing for it.
 // 2. TRUNCATE gives a table a new storage (KeySpace.swift), and so does a definition that writes all rows anew. The latter says
-//    so with the transaction (`WriteBatch.MetadataTag.rewritten`) unless rows were changed behind it: it changes none. Without
+//    so with the transaction (`WriteBatch.MetadataTag.rewritten`) unless that has changed rows of it: it changes none. Without
 //    that, what the new storage holds is told as inserts behind a truncate, which is right for both.
 // 3. Temporary tables, materialized views and indexes are nobody else's.
 // 4. What a large transaction has staged (StagedWrite.swift) is in the store at v - 1, and takes effect with its commit. The
@@ -23,8 +23,8 @@ internal import Values
 struct ChangeDecoder {
   private let manager: TransactionManager
   private let cache: CatalogCache
-  /// The catalog behind the last transaction that was read, and the tables in it by where their rows are.
-  private var known: (version: Version, catalog: CatalogSnapshot, tables: [UInt32: TableDescriptor])?
+  /// As the last transaction that was read left them.
+  private var known: (version: Version, tables: FollowedTables)?
 
   init(_ manager: TransactionManager, _ cache: CatalogCache) { (self.manager, self.cache) = (manager, cache) }
 
@@ -42,8 +42,11 @@ struct ChangeDecoder {
     var ranges: [KeyRange] = []
     var ofRows: [Write] = []
     var hasDefinitions = false
+    /// Nil where the batch does not have them all, key by key.
+    var definitions: [[UInt8]: [UInt8]?]? = [:]
     var isOwn = true
     var rewritten: Set<UInt32> = []
+    var replaced: Set<UInt32> = []
     /// Where what it takes in is staged.
     var staged: [KeyRange] = []
   }
@@ -53,15 +56,6 @@ struct ChangeDecoder {
     var options = TransactionOptions(isolation: .repeatableRead, isReadOnly: true, asOf: version)
     options.isLocal = true
     return try sqlErrors { () throws(TransactionError) in try manager.begin(options) }
-  }
-
-  private static func tables(of catalog: CatalogSnapshot) -> [UInt32: TableDescriptor] {
-    var found: [UInt32: TableDescriptor] = [:]
-    for table in catalog.tables.values
-    where !table.isTemporary && table.schema != .temporarySchema && table.materialized == nil && !table.isPartitioned {
-      found[table.storage.rawValue] = table
-    }
-    return found
   }
 
   /// - Parameter time: in nanoseconds since 1970.
@@ -75,43 +69,50 @@ struct ChangeDecoder {
     for range in writes.staged where !writes.hasDefinitions {
       writes.hasDefinitions = try Self.isThere(range.lower + [KeySpace.catalog], before)
     }
-    if known?.version != Version(version.rawValue - 1) {
-      let catalog = try CatalogStore.load(before, cache)
-      known = (version, catalog, Self.tables(of: catalog))
-    }
-    guard let old = known else { preconditionFailure("read above") }
-    if writes.hasDefinitions {
-      let after = try Self.past(version, manager)
-      defer { after.rollback() }
-      let catalog = try CatalogStore.load(after, cache)
-      known = (version, catalog, Self.tables(of: catalog))
-    } else {
-      known?.version = version
-    }
-    guard let new = known else { preconditionFailure("set above") }
-    var changes: [RowChange] = []
-    if writes.hasDefinitions {
-      for (storage, table) in new.tables.sorted(by: { $0.key < $1.key }) where old.tables[storage] == nil {
-        guard old.catalog.tables[table.id] != nil, !writes.rewritten.contains(storage) else { continue }
-        changes.append(RowChange(kind: .truncate, table: table))
+    let old =
+      if let known, known.version == Version(version.rawValue - 1) { known.tables } else {
+        FollowedTables(try CatalogStore.load(before, cache))
       }
+    var tables = old
+    let moved = writes.hasDefinitions ? try define(&tables, by: writes, at: version) : []
+    known = (version, tables)
+    var changes = moved.filter { !writes.rewritten.contains($0.storage.rawValue) }.map {
+      RowChange(kind: .truncate, table: $0)
     }
-    for write in writes.ofRows {
-      try append(write, before, new.tables, rewritten: writes.rewritten, to: &changes)
+    for write in writes.ofRows { try append(write, before, tables, rewritten: writes.rewritten, to: &changes) }
+    var (large, replaced): (LargeChanges?, LargeChanges?) = (nil, nil)
+    if writes.isLarge {
+      large = LargeChanges(
+        manager: manager, version: version, batch: unsafe Array(batch), starts: writes.starts, ranges: writes.ranges,
+        staged: writes.staged, tables: tables, rewritten: writes.rewritten)
+    }
+    if !writes.replaced.isEmpty {
+      let former = moved.filter { writes.replaced.contains($0.storage.rawValue) }.compactMap {
+        old.catalog.tables[$0.id]
+      }
+      replaced = LargeChanges(
+        manager: manager, version: version, batch: [], starts: [:],
+        ranges: former.map { KeyRange(prefix: KeySpace.prefix($0.storage)) }, staged: [], tables: old)
     }
     return ChangedTransaction(
-      version: version, time: Int64(time / 1000) - Self.epochMicroseconds, catalog: new.catalog,
-      changes: ChangeOrder.ordered(changes),
-      writes.isLarge ? large(writes, unsafe Array(batch), version, new.tables) : nil,
-      isOwn: writes.isOwn)
+      version: version, time: Int64(time / 1000) - Self.epochMicroseconds, catalog: tables.catalog,
+      changes: ChangeOrder.ordered(changes, tables.catalog), large, replaced: replaced, isOwn: writes.isOwn)
   }
 
-  private func large(
-    _ writes: Writes, _ batch: [UInt8], _ version: Version, _ tables: [UInt32: TableDescriptor]
-  ) -> LargeChanges {
-    LargeChanges(
-      manager: manager, version: version, batch: batch, starts: writes.starts, ranges: writes.ranges,
-      staged: writes.staged, tables: tables.filter { !writes.rewritten.contains($0.key) })
+  /// Takes the transaction's definitions in, and returns the tables that have got another storage.
+  private func define(_ tables: inout FollowedTables, by writes: Writes, at version: Version) throws(SQLError)
+    -> [TableDescriptor]
+  {
+    let after = try Self.past(version, manager)
+    defer { after.rollback() }
+    let old = tables.catalog
+    if let definitions = writes.definitions, let edit = try CatalogStore.edit(definitions, of: old) {
+      let number = try CatalogStore.version(after)
+      return tables.move(
+        to: cache.find(number) ?? CatalogSnapshot(version: number, edit, of: old), changing: edit.entries.keys)
+    }
+    let new = try CatalogStore.load(after, cache)
+    return tables.move(to: new, changing: CatalogEdit(from: old, to: new).entries.keys)
   }
 
   static func damaged(_ version: Version, _ error: DecodingError) -> SQLError {
@@ -130,9 +131,13 @@ struct ChangeDecoder {
       while unsafe !metadata.isAtEnd {
         let tag = unsafe try metadata.readByte()
         let bytes = unsafe try metadata.readLengthPrefixed()
-        guard tag == WriteBatch.MetadataTag.rewritten else { continue }
+        let isAsBefore = tag == WriteBatch.MetadataTag.rewritten
+        guard isAsBefore || tag == WriteBatch.MetadataTag.replaced else { continue }
         var list = unsafe ByteReader(bytes)
-        while unsafe !list.isAtEnd { writes.rewritten.insert(unsafe try list.readInteger(UInt32.self)) }
+        while unsafe !list.isAtEnd {
+          let storage = unsafe try list.readInteger(UInt32.self)
+          if isAsBefore { writes.rewritten.insert(storage) } else { writes.replaced.insert(storage) }
+        }
       }
     }
     var start = unsafe reader.reader.offset
@@ -148,10 +153,14 @@ struct ChangeDecoder {
     let space = unsafe key[0]
     if unsafe operation.kind == .takeStaged {
       writes.staged.append(KeyRange(lower: unsafe Array(key), upper: unsafe Array(operation.value)))
-      writes.isOwn = false
+      (writes.isOwn, writes.definitions) = (false, nil)
     }
     if unsafe space != ReplicationSlot.space && space != StagedWrite.space { writes.isOwn = false }
-    if space == KeySpace.catalog { writes.hasDefinitions = true }
+    if space == KeySpace.catalog {
+      writes.hasDefinitions = true
+      if unsafe operation.kind == .deleteRange { writes.definitions = nil }
+      unsafe writes.definitions?[Array(key)] = .some(operation.kind == .put ? Array(operation.value) : nil)
+    }
     guard space == KeySpace.relation, key.count >= KeySpace.prefixLength else { return }
     if writes.isLarge {
       if unsafe operation.kind == .deleteRange {
@@ -186,7 +195,7 @@ struct ChangeDecoder {
   }
 
   private func append(
-    _ write: Write, _ before: Transaction, _ tables: [UInt32: TableDescriptor], rewritten: Set<UInt32>,
+    _ write: Write, _ before: Transaction, _ tables: FollowedTables, rewritten: Set<UInt32>,
     to changes: inout [RowChange]
   ) throws(SQLError) {
     switch write {

@@ -30,7 +30,9 @@ package final class ChangeFeed: Sendable {
   /// The transactions behind `version`, the first ones; none where all were read.
   ///
   /// - Throws: snapshot_too_old where they are not kept any more.
-  package func transactions(after version: Version) throws(SQLError) -> ArraySlice<ChangedTransaction> {
+  package func transactions(after version: Version, wanted: Int = .max) throws(SQLError) -> ArraySlice<
+    ChangedTransaction
+  > {
     try state.withLock { (state) throws(SQLError) in
       if let first = state.recent.first?.version, let last = state.recent.last?.version,
         first.rawValue <= version.rawValue + 1, version < last
@@ -39,11 +41,13 @@ package final class ChangeFeed: Sendable {
         let rest = state.recent[Int(version.rawValue + 1 - first.rawValue)...]
         return rest.prefix(Self.greatestSharedCount).map { $0 }[...]
       }
-      return try read(after: version, &state)
+      return try read(after: version, wanted, &state)
     }
   }
 
-  private func read(after version: Version, _ state: inout State) throws(SQLError) -> ArraySlice<ChangedTransaction> {
+  private func read(after version: Version, _ wanted: Int, _ state: inout State) throws(SQLError) -> ArraySlice<
+    ChangedTransaction
+  > {
     let visible = manager.visibleVersion
     guard version < visible else { return [] }
     guard version >= manager.oldestReadable else { throw tooOld(version) }
@@ -70,7 +74,7 @@ package final class ChangeFeed: Sendable {
           problem = error
           return false
         }
-        return sizeBytes < Self.stepSizeBytes
+        return sizeBytes < Self.stepSizeBytes && found.count < wanted
       }
     } catch {
       guard case .log(.failed) = error else { throw SQLError(error) }

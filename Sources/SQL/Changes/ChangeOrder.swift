@@ -12,17 +12,18 @@ internal import Values
 // 3. Where updates pass values round in a circle, one of them is told as a delete and an insert.
 
 enum ChangeOrder {
-  static func ordered(_ changes: [RowChange]) -> [RowChange] {
+  static func ordered(_ changes: [RowChange], _ catalog: CatalogSnapshot) -> [RowChange] {
+    if changes.count < 2 { return changes }
     var deletes = changes.filter { $0.kind == .delete }
     var inserts = changes.filter { $0.kind == .insert }
     var updates: [RowChange] = []
     let updated = Dictionary(grouping: changes.filter { $0.kind == .update }) { $0.table.id }
     for (_, list) in updated.sorted(by: { $0.key < $1.key }) {
-      let (inOrder, circular) = inTurn(list)
+      let (inOrder, circular) = inTurn(list, catalog)
       updates += inOrder
       for change in circular {
-        deletes.append(RowChange(kind: .delete, table: change.table, old: change.old))
-        inserts.append(RowChange(kind: .insert, table: change.table, new: change.new))
+        deletes.append(RowChange(kind: .delete, table: change.table, old: change.old, isOfUpdate: true))
+        inserts.append(RowChange(kind: .insert, table: change.table, new: change.new, isOfUpdate: true))
       }
     }
     return changes.filter { $0.kind == .truncate } + stablySorted(deletes) { $0.table.id > $1.table.id } + updates
@@ -37,37 +38,15 @@ enum ChangeOrder {
     }.map(\.element)
   }
 
-  /// The columns, by their places, of which no two rows may have the same values; but for the primary key, which does not change.
-  static func uniqueColumns(of table: TableDescriptor) -> [[Int]] {
-    table.secondaryIndexes.filter { $0.isUnique || !$0.exclusion.isEmpty }.map { index in
-      index.keys.compactMap(\.column).map { $0 - 1 }
-    }.filter { !$0.isEmpty }
-  }
-
-  private struct Taken: Hashable {
-    var index: Int
-    var values: [Datum]
-  }
-
   /// The updates of a table, each behind those that it waits for; and those that had to be taken out for that.
-  private static func inTurn(_ updates: [RowChange]) -> (inOrder: [RowChange], circular: [RowChange]) {
-    guard updates.count > 1, let table = updates.first?.table else { return (updates, []) }
-    let keys = uniqueColumns(of: table)
-    if keys.isEmpty { return (updates, []) }
-    var givers: [Taken: Int] = [:]
-    for (place, update) in updates.enumerated() {
-      for (index, columns) in keys.enumerated() {
-        let (old, new) = (columns.map { update.old[$0] }, columns.map { update.new[$0] })
-        if old != new { givers[Taken(index: index, values: old)] = place }
-      }
-    }
-    if givers.isEmpty { return (updates, []) }
-    let waitsFor = updates.enumerated().map { place, update in
-      keys.enumerated().compactMap { index, columns in
-        givers[Taken(index: index, values: columns.map { update.new[$0] })].flatMap { $0 == place ? nil : $0 }
-      }
-    }
-    return sorted(updates, waitsFor)
+  private static func inTurn(_ updates: [RowChange], _ catalog: CatalogSnapshot) -> (
+    inOrder: [RowChange], circular: [RowChange]
+  ) {
+    guard updates.count > 1, let unique = UniqueValues(updates[0].table, catalog) else { return (updates, []) }
+    let passed = updates.map { unique.passed(from: $0.old, to: $0.new) }
+    var givers: [UniqueValues.Held: Int] = [:]
+    for place in passed.indices { for held in passed[place].given { givers[held] = place } }
+    return givers.isEmpty ? (updates, []) : sorted(updates, passed.map { $0.taken.compactMap { givers[$0] } })
   }
 
   /// Depth first, without recursion: a chain may be as long as the transaction.

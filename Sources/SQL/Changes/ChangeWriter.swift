@@ -109,6 +109,9 @@ package final class ChangeWriter {
   private var context: EvaluationContext
   /// What is being told of, and how far that is.
   private var telling: (transaction: ChangedTransaction, changes: ChangeReader, hasBegun: Bool)?
+  /// What comes before its changes: rows of tables that were written anew and cannot be truncated; then the tables that can.
+  private var former: (rows: ChangeReader, catalog: CatalogSnapshot)?
+  private var truncated: [TableDescriptor] = []
   /// Where one call of `write` stops.
   private static let partSizeBytes = 64 << 10
   private static let mostChanges = 10_000
@@ -121,7 +124,27 @@ package final class ChangeWriter {
 
   /// Begins to tell of a transaction: `write` does it.
   package func begin(_ transaction: ChangedTransaction) throws(SQLError) {
-    telling = (transaction, try transaction.reader(), false)
+    let changes = try transaction.reader { (table) throws(SQLError) in
+      plugin == .testDecoding ? true : try self.published(in: transaction.catalog).contains(table)
+    }
+    (telling, former, truncated) = (
+      (transaction, changes, false), nil, plugin == .pgoutput ? transaction.truncated : []
+    )
+    guard !truncated.isEmpty, let replaced = transaction.replaced,
+      options.publications.allSatisfy({ replaced.tables.catalog.publication(named: $0) != nil })
+    else { return }
+    let published = try self.published(in: transaction.catalog)
+    let deleted = Set(truncated.filter { published.contains($0) && !published.canTruncateAlone($0) }.map(\.id))
+      .intersection(replaced.emptiedTables)
+    truncated.removeAll { deleted.contains($0.id) }
+    former = (try ChangeReader([], replaced) { deleted.contains($0.id) }, replaced.tables.catalog)
+  }
+
+  private func published(in catalog: CatalogSnapshot) throws(SQLError) -> PublishedTables {
+    if let published, published.catalog === catalog { return published }
+    let made = try PublishedTables(options.publications, catalog, registry)
+    published = made
+    return made
   }
 
   /// Hands some of the transaction's messages to `sink`, about 64 KiB of them; none where it has nothing for this follower, or not
@@ -130,24 +153,30 @@ package final class ChangeWriter {
   /// - Returns: false when that was the rest.
   package func write(to sink: Sink) throws(SQLError) -> Bool {
     guard let (transaction, changes, _) = telling else { return false }
-    let catalog = transaction.catalog
-    let types = TypeScope(
-      types: { catalog.definedTypes }, newest: { catalog.definedTypes }, searchPath: { catalog.storedPath })
+    let (rows, catalog) = former ?? (changes, transaction.catalog)
     var sizeBytes = 0
     var left = Self.mostChanges
-    let goesOn = try types.lent { () throws(SQLError) -> Bool in
+    let goesOn = try catalog.withTypes { () throws(SQLError) -> Bool in
       func count(_ position: UInt64, _ message: Bytes) throws(SQLError) {
         sizeBytes += message.count
         try sink(position, message)
       }
       try startPart(transaction, to: count)
+      if former == nil, !truncated.isEmpty {
+        let tables = try published(in: catalog).told(truncating: exchange(&truncated, with: []))
+        if !tables.isEmpty {
+          try begin(transaction, to: count)
+          try messages.truncate(tables, transaction, to: count)
+        }
+      }
       while sizeBytes < Self.partSizeBytes, left > 0 {
         left -= 1
-        guard let change = try changes.next() else {
+        guard let change = try rows.next() else {
+          if former.take() != nil { break }
           try end(transaction, to: count)
           return false
         }
-        try write(change, transaction, to: count)
+        try write(change, transaction, catalog, to: count)
       }
       if telling?.hasBegun == true, messages.isStreaming { try messages.endPiece(transaction, to: count) }
       return true
@@ -187,21 +216,18 @@ package final class ChangeWriter {
     }
   }
 
-  private func write(_ change: RowChange, _ transaction: ChangedTransaction, to sink: Sink) throws(SQLError) {
+  private func write(_ change: RowChange, _ transaction: ChangedTransaction, _ catalog: CatalogSnapshot, to sink: Sink)
+    throws(SQLError)
+  {
     if plugin == .testDecoding {
       try begin(transaction, to: sink)
       return try text.write(change, transaction, format, to: sink)
     }
-    let published: PublishedTables
-    if let known = self.published, known.catalog === transaction.catalog {
-      published = known
-    } else {
-      published = try PublishedTables(options.publications, transaction.catalog, registry)
-      self.published = published
-    }
     context.arena.reset()
-    guard let table = published[change.table], let told = try table.told(change, &context) else { return }
+    guard let table = try published(in: catalog).find(change.table), let told = try table.told(change, &context) else {
+      return
+    }
     try begin(transaction, to: sink)
-    try messages.write(told, table, transaction, options, format, to: sink)
+    try messages.write(told, table, catalog, at: transaction.version.position, options, format, to: sink)
   }
 }

@@ -10,8 +10,8 @@ internal import Values
 //   the batch, as it is in the log ──┐   for each table:
 //   what had been staged, at v - 1 ──┴──▶ deletes (the tables made last first) · updates · inserts (the tables made first first)
 //
-// 1. The order is that of ChangeOrder.swift, but that an update which changes a value of a unique key is always told as a delete and an
-//    insert: which of them takes it from which would have to be known of all at once.
+// 1. The order is that of ChangeOrder.swift, but that an update which gives up a unique value and takes one is told as a delete and an
+//    insert: which of them takes it from which would have to be known of all at once. One that only gives up comes with the deletes.
 // 2. A row's writes are read up to three times, and the row as it was once or twice. Where nothing was there before, it is not
 //    looked for again.
 // 3. In memory are the batch (what was staged is not in it) and one row.
@@ -28,7 +28,12 @@ struct LargeChanges: Sendable {
   /// Intervals of rows that were deleted.
   let ranges: [KeyRange]
   let staged: [KeyRange]
-  let tables: [UInt32: TableDescriptor]
+  let tables: FollowedTables
+  /// Storages of which nothing is told.
+  var rewritten: Set<UInt32> = []
+
+  /// Those that `ranges` are of.
+  var emptiedTables: [ObjectID] { ranges.compactMap { tables[ChangeDecoder.storage($0.lower)]?.id } }
 }
 
 /// Reads the changes of one transaction in their order. Not for several threads.
@@ -36,9 +41,11 @@ package final class ChangeReader {
   private var rows: ArraySlice<RowChange>
   private let large: LargeReader?
 
-  init(_ rows: [RowChange], _ large: LargeChanges?) throws(SQLError) {
+  init(_ rows: [RowChange], _ large: LargeChanges?, of isWanted: (TableDescriptor) throws(SQLError) -> Bool)
+    throws(SQLError)
+  {
     self.rows = rows[...]
-    self.large = if let large { try LargeReader(large) } else { nil }
+    self.large = if let large { try LargeReader(large, of: isWanted) } else { nil }
   }
 
   package func next() throws(SQLError) -> RowChange? {
@@ -63,14 +70,16 @@ private final class LargeReader {
   private var updated: Set<UInt32> = []
   /// The writes of the first step's table.
   private var writes: TableWrites?
-  private var keys: [[Int]] = []
+  private var unique: UniqueValues?
 
-  init(_ changes: LargeChanges) throws(SQLError) {
+  init(_ changes: LargeChanges, of isWanted: (TableDescriptor) throws(SQLError) -> Bool) throws(SQLError) {
     self.changes = changes
     before = try ChangeDecoder.past(Version(changes.version.rawValue - 1), changes.manager)
     var storages = Set(changes.starts.keys).union(changes.ranges.map { ChangeDecoder.storage($0.lower) })
     for range in changes.staged { try Self.addTables(staged: range, before, to: &storages) }
-    let tables = storages.compactMap { changes.tables[$0] }.sorted { $0.id < $1.id }
+    let written = storages.subtracting(changes.rewritten).compactMap { changes.tables[$0] }
+    var tables: [TableDescriptor] = []
+    for table in written.sorted(by: { $0.id < $1.id }) where try isWanted(table) { tables.append(table) }
     steps =
       (tables.reversed().map { Step(kind: .delete, table: $0) } + tables.map { Step(kind: .update, table: $0) }
       + tables.map { Step(kind: .insert, table: $0) })[...]
@@ -102,7 +111,7 @@ private final class LargeReader {
     while let step = steps.first {
       if writes == nil {
         writes = TableWrites(changes, step.table.storage.rawValue, before, withRanges: step.kind == .delete)
-        keys = ChangeOrder.uniqueColumns(of: step.table)
+        unique = UniqueValues(step.table, changes.tables.catalog)
       }
       while let write = try writes?.next() {
         if let change = try change(write, step) { return change }
@@ -125,28 +134,23 @@ private final class LargeReader {
       guard step.kind == .delete, let old = try old(write.key, table) else { return nil }
       return RowChange(kind: .delete, table: table, old: old)
     }
-    switch step.kind {
-    case .truncate: return nil
-    case .delete:
-      guard !keys.isEmpty, let old = try old(write.key, table) else { return nil }
-      return passesOn(old, try ChangeDecoder.row(value, table)) ? RowChange(kind: .delete, table: table, old: old) : nil
-    case .update:
-      guard let old = try old(write.key, table) else { return nil }
-      updated.insert(table.storage.rawValue)
-      let new = try ChangeDecoder.row(value, table)
-      return passesOn(old, new) ? nil : RowChange(kind: .update, table: table, old: old, new: new)
-    case .insert:
-      let new = try ChangeDecoder.row(value, table)
-      if updated.contains(table.storage.rawValue), let old = try old(write.key, table), !passesOn(old, new) {
-        return nil
-      }
-      return RowChange(kind: .insert, table: table, new: new)
+    if step.kind == .delete, unique == nil { return nil }
+    guard step.kind != .insert || updated.contains(table.storage.rawValue), let old = try old(write.key, table) else {
+      return step.kind == .insert
+        ? RowChange(kind: .insert, table: table, new: try ChangeDecoder.row(value, table)) : nil
     }
-  }
-
-  /// Whether another row may have what this one gives up of a unique key.
-  private func passesOn(_ old: [Datum], _ new: [Datum]) -> Bool {
-    keys.contains { columns in columns.contains { old[$0] != new[$0] } }
+    updated.insert(table.storage.rawValue)
+    let new = try ChangeDecoder.row(value, table)
+    let (given, taken) = unique?.passed(from: old, to: new) ?? ([], [])
+    if given.isEmpty || taken.isEmpty {
+      let isDue = step.kind == (given.isEmpty ? .update : .delete)
+      return isDue ? RowChange(kind: .update, table: table, old: old, new: new) : nil
+    }
+    switch step.kind {
+    case .delete: return RowChange(kind: .delete, table: table, old: old, isOfUpdate: true)
+    case .insert: return RowChange(kind: .insert, table: table, new: new, isOfUpdate: true)
+    case .update, .truncate: return nil
+    }
   }
 }
 

@@ -11,7 +11,7 @@ internal import Values
 //   I  table u32 · N · row
 //   U  table u32 · [K · key | O · old row] · N · row
 //   D  table u32 · K · key | O · old row
-//   T  number of tables u32 · 0 · table u32
+//   T  n u32 · 0 · n × table u32
 //   row: n u16 · n × (n | t · length u32 · text | b · length u32 · binary)
 //
 // From version 2 of the protocol on, who asks for it is sent large transactions in pieces, S … E S … E c, and puts them together:
@@ -78,19 +78,26 @@ final class PgOutput {
     try sink(transaction.version.endPosition, buffer.bytes)
   }
 
+  /// In one message: a table that others refer to can be truncated only with them.
+  func truncate(_ tables: [PublishedTable], _ transaction: ChangedTransaction, to sink: Sink) throws(SQLError) {
+    let place = transaction.version.position
+    for table in tables { try tell(table, transaction.catalog, place, to: sink) }
+    start("T")
+    buffer.append(big: UInt32(tables.count))
+    buffer.append(0 as UInt8)
+    for table in tables { buffer.append(big: table.shown.id.rawValue) }
+    try sink(place, buffer.bytes)
+  }
+
   func write(
-    _ change: RowChange, _ table: PublishedTable, _ transaction: ChangedTransaction, _ options: ChangeOptions,
+    _ change: RowChange, _ table: PublishedTable, _ catalog: CatalogSnapshot, at place: UInt64,
+    _ options: ChangeOptions,
     _ format: TextFormat, to sink: Sink
   ) throws(SQLError) {
-    let place = transaction.version.position
-    try tell(table, transaction.catalog, place, to: sink)
+    try tell(table, catalog, place, to: sink)
     arena.reset()
     switch change.kind {
-    case .truncate:
-      start("T")
-      buffer.append(big: 1 as UInt32)
-      buffer.append(0 as UInt8)
-      buffer.append(big: table.shown.id.rawValue)
+    case .truncate: return
     case .insert:
       start("I")
       buffer.append(big: table.shown.id.rawValue)

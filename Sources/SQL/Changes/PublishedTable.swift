@@ -62,7 +62,8 @@ struct PublishedTable {
   func told(_ change: RowChange, _ context: inout EvaluationContext) throws(SQLError) -> RowChange? {
     var told = change
     switch change.kind {
-    case .truncate: return operations.contains(.truncate) ? told : nil
+    // All of a transaction are told together.
+    case .truncate: return nil
     case .insert: if try !covers(change.new, &context) { return nil }
     case .delete: if try !covers(change.old, &context) { return nil }
     case .update:
@@ -75,25 +76,27 @@ struct PublishedTable {
       }
       return told
     }
-    return operations.contains(told.kind == .insert ? .insert : .delete) ? told : nil
+    return operations.contains(change.isOfUpdate ? .update : told.kind == .insert ? .insert : .delete) ? told : nil
   }
 }
 
 /// What publications send, as one version of the catalog says.
-struct PublishedTables {
+final class PublishedTables {
   let catalog: CatalogSnapshot
-  private let tables: [ObjectID: PublishedTable]
+  private struct Part {
+    var shown: TableDescriptor
+    var columns: [Int]
+    var operations: PublicationDescriptor.Operations
+    var conditions: [StoredExpression]?
+  }
+  private let registry: FunctionRegistry
+  private var parts: [ObjectID: Part] = [:]
+  /// Those that were asked for.
+  private var tables: [ObjectID: PublishedTable] = [:]
 
   /// - Throws: undefined_object where there is no publication of a name.
   init(_ names: [String], _ catalog: CatalogSnapshot, _ registry: FunctionRegistry) throws(SQLError) {
-    self.catalog = catalog
-    struct Part {
-      var shown: TableDescriptor
-      var columns: [Int]
-      var operations: PublicationDescriptor.Operations
-      var conditions: [StoredExpression]?
-    }
-    var parts: [ObjectID: Part] = [:]
+    (self.catalog, self.registry) = (catalog, registry)
     for name in names {
       guard let publication = catalog.publication(named: name) else {
         throw SQLError(.undefinedObject, "publication \"\(name)\" does not exist")
@@ -118,26 +121,41 @@ struct PublishedTables {
         }
       }
     }
-    var tables: [ObjectID: PublishedTable] = [:]
-    for (id, part) in parts {
-      guard let table = catalog.tables[id] else { continue }
-      let conditions = try (part.conditions ?? []).map { (condition) throws(SQLError) in
-        try Self.compiled(condition, table, catalog, registry)
-      }
-      tables[id] = PublishedTable(
-        table, shown: part.shown, columns: part.columns, part.operations, conditions, catalog)
+  }
+
+  func contains(_ table: TableDescriptor) -> Bool { parts[table.id] != nil }
+
+  func find(_ table: TableDescriptor) throws(SQLError) -> PublishedTable? {
+    if let known = tables[table.id] { return known }
+    guard let part = parts[table.id] else { return nil }
+    let conditions = try (part.conditions ?? []).map { (condition) throws(SQLError) in
+      try CompiledExpression(try catalog.binder(registry).rowCondition(condition.tree, table, .check).withoutPositions)
     }
-    self.tables = tables
+    tables[table.id] = PublishedTable(
+      table, shown: part.shown, columns: part.columns, part.operations, conditions, catalog)
+    return tables[table.id]
   }
 
-  private static func compiled(
-    _ condition: StoredExpression, _ table: TableDescriptor, _ catalog: CatalogSnapshot, _ registry: FunctionRegistry
-  ) throws(SQLError) -> CompiledExpression {
-    let path = catalog.storedPath
-    let binder = Binder(
-      catalog: catalog, registry: catalog.registry(registry, searchPath: path), searchPath: path, format: TextFormat())
-    return try CompiledExpression(try binder.rowCondition(condition.tree, table, .check).withoutPositions)
+  /// Whether a follower could be told to truncate this table and no other.
+  func canTruncateAlone(_ table: TableDescriptor) -> Bool {
+    guard let part = parts[table.id], part.shown.id == table.id, part.operations.contains(.truncate) else {
+      return false
+    }
+    return ([table] + catalog.ancestors(of: table)).allSatisfy {
+      (catalog.referencing[$0.id] ?? []).allSatisfy { $0.table == table.id }
+    }
   }
 
-  subscript(_ table: TableDescriptor) -> PublishedTable? { tables[table.id] }
+  /// What followers are to truncate for these. Partitions that are told as their table count only all together.
+  func told(truncating truncated: [TableDescriptor]) throws(SQLError) -> [PublishedTable] {
+    let ids = Set(truncated.map(\.id))
+    var (told, seen) = ([PublishedTable](), Set<ObjectID>())
+    for table in truncated {
+      guard let own = try find(table), own.operations.contains(.truncate), seen.insert(own.shown.id).inserted,
+        !own.shown.isPartitioned || catalog.members(of: own.shown).allSatisfy({ ids.contains($0.id) })
+      else { continue }
+      told.append(own)
+    }
+    return told
+  }
 }

@@ -212,6 +212,9 @@ private final class SlotChanges: SetIterator {
   private var isWriting = false
   private var next = 0
   private var count = 0
+  /// Transactions, and whether any was more than a confirmation: those need none.
+  private var passed = 0
+  private var hasMoved = false
   private var isOpen = true
 
   init(
@@ -226,7 +229,7 @@ private final class SlotChanges: SetIterator {
     place = slot.confirmed
     // A place in the middle of a transaction reaches to its end.
     end = min(position.map { Version($0) } ?? .latest, database.manager.visibleVersion)
-    limit = count
+    limit = count == 0 ? nil : count
     do throws(SQLError) {
       guard isBinary || slot.plugin != .pgoutput else {
         throw SQLError(
@@ -259,7 +262,10 @@ private final class SlotChanges: SetIterator {
   private func readMore() throws(SQLError) -> Bool {
     if !isWriting {
       if let limit, count >= limit { return false }
-      if batch.isEmpty { batch = try feed.transactions(after: place) }
+      if batch.isEmpty {
+        // Many transactions may have nothing to tell.
+        batch = try feed.transactions(after: place, wanted: limit.map { max($0 - count, passed) } ?? .max)
+      }
       guard let first = batch.first, first.version <= end else { return false }
       try writer.begin(first)
     }
@@ -270,7 +276,7 @@ private final class SlotChanges: SetIterator {
     }
     count += rows.count
     if isWriting { return true }
-    place = transaction.version
+    (place, passed, hasMoved) = (transaction.version, passed + 1, hasMoved || !transaction.isOwn || transaction.isLarge)
     batch = batch.dropFirst()
     return true
   }
@@ -279,7 +285,7 @@ private final class SlotChanges: SetIterator {
     guard isOpen else { return false }
     isOpen = false
     slots.leave(name)
-    if confirms { try slots.confirm(name, through: place) }
+    if confirms, hasMoved { try slots.confirm(name, through: place) }
     return false
   }
 }
@@ -342,8 +348,6 @@ private final class AllChanges: SetIterator {
     guard let function = shape?.function else { return .null }
     let values = ValueBuffer(table.live.count)
     for (place, column) in table.live.enumerated() { values[place] = row[column.place].value(in: context.arena) }
-    let types = TypeScope(
-      types: { catalog.definedTypes }, newest: { catalog.definedTypes }, searchPath: { catalog.storedPath })
-    return try types.lent { () throws(SQLError) in try function.body(values.arguments, &context) }
+    return try catalog.withTypes { () throws(SQLError) in try function.body(values.arguments, &context) }
   }
 }

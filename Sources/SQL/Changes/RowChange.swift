@@ -1,5 +1,5 @@
 package import Encoding
-package import Syntax
+internal import Syntax
 package import Values
 
 /// What a transaction did to one row, or to a whole table. Of several changes of a row there is what they came to.
@@ -12,6 +12,8 @@ package struct RowChange: Sendable {
   package var old: [Datum] = []
   /// The row as it is; empty for a delete.
   package var new: [Datum] = []
+  /// A delete or an insert that is half of an update (ChangeOrder.swift).
+  var isOfUpdate = false
 }
 
 /// What a transaction did, and when.
@@ -24,14 +26,17 @@ package final class ChangedTransaction: Sendable {
   package let catalog: CatalogSnapshot
   private let changes: [RowChange]
   private let large: LargeChanges?
+  /// As deletions, the former rows of the truncated tables that were in fact changed and written anew.
+  let replaced: LargeChanges?
   /// Whether it did nothing but note how far somebody has read.
   package let isOwn: Bool
 
   init(
-    version: Version, time: Int64, catalog: CatalogSnapshot, changes: [RowChange], _ large: LargeChanges?, isOwn: Bool
+    version: Version, time: Int64, catalog: CatalogSnapshot, changes: [RowChange], _ large: LargeChanges?,
+    replaced: LargeChanges?, isOwn: Bool
   ) {
     (self.version, self.time, self.catalog, self.isOwn) = (version, time, catalog, isOwn)
-    (self.changes, self.large) = (changes, large)
+    (self.changes, self.large, self.replaced) = (changes, large, replaced)
   }
 
   /// Whether its changes are read as they are told, instead of being there.
@@ -39,7 +44,13 @@ package final class ChangedTransaction: Sendable {
   /// What it takes in memory, beside small things.
   var batchSizeBytes: Int { large?.batch.count ?? 0 }
 
-  package func reader() throws(SQLError) -> ChangeReader { try ChangeReader(changes, large) }
+  var truncated: [TableDescriptor] { changes.prefix { $0.kind == .truncate }.map(\.table) }
+
+  /// - Parameter isWanted: the rows of other tables may be left out.
+  func reader(of isWanted: (TableDescriptor) throws(SQLError) -> Bool = { _ in true }) throws(SQLError) -> ChangeReader
+  {
+    try ChangeReader(changes, large, of: isWanted)
+  }
 }
 
 // Places in the log, as PostgreSQL's clients know them (LSN). A transaction's commit stands at its version, and ends before the

@@ -24,23 +24,26 @@ extension SQLSession {
   /// A definition writes the rows of `table` into a new storage.
   func noteRewriting(_ table: TableDescriptor, into storage: ObjectID) {
     guard let transaction else { return }
-    // What the transaction has made or changed itself, nobody else has.
-    let isAsBefore =
-      !transaction.ownSpaces.contains(table.storage.rawValue)
-      || transaction.rewrittenSpaces.contains(table.storage.rawValue)
-    if isAsBefore { transaction.rewrittenSpaces.insert(storage.rawValue) }
+    let old = table.storage.rawValue
+    // What the transaction has made or truncated itself, nobody else has.
+    transaction.rewrittenSpaces[storage.rawValue] =
+      transaction.ownSpaces.contains(old)
+      ? transaction.rewrittenSpaces[old] : !transaction.mayHaveWritten(prefix: KeySpace.prefix(table.storage))
   }
 
   /// Rows of `table` are about to change.
   func noteChanges(of table: TableDescriptor) {
     if let transaction, !transaction.rewrittenSpaces.isEmpty {
-      transaction.rewrittenSpaces.remove(table.storage.rawValue)
+      transaction.rewrittenSpaces[table.storage.rawValue]? = false
     }
   }
 
   func stageRewriting(_ transaction: Transaction) {
-    var writer = ByteWriter()
-    for storage in transaction.rewrittenSpaces.sorted() { writer.append(integer: storage) }
-    transaction.addMetadata(tag: WriteBatch.MetadataTag.rewritten, writer.bytes)
+    for (isAsBefore, spaces) in Dictionary(grouping: transaction.rewrittenSpaces, by: \.value) {
+      var writer = ByteWriter()
+      for storage in spaces.map(\.key).sorted() { writer.append(integer: storage) }
+      transaction.addMetadata(
+        tag: isAsBefore ? WriteBatch.MetadataTag.rewritten : WriteBatch.MetadataTag.replaced, writer.bytes)
+    }
   }
 }

@@ -109,7 +109,8 @@ package final class SQLDatabase: Sendable {
   }
 
   /// Deletes messages that topics keep no more. `now` is in microseconds since 2000.
-  package func sweepTopics(now: Int64) throws(SQLError) { try topics.sweepAll(now: now) }
+  @discardableResult
+  package func sweepTopics(now: Int64) throws(SQLError) -> Bool { try topics.sweepAll(now: now) }
 
   /// Writes down what would be forgotten: before the database is closed, or led by another node.
   package func settle() {

@@ -22,6 +22,7 @@ extension SQLSession {
       endStreams()
       if notifications != nil { try stageMessages(transaction, for: identifier) }
       let number = try preparedNumber(transaction)
+      stageRewriting(transaction)
       try noteOutcome("PREPARE TRANSACTION")
       let fences = try holdFences()
       defer { for fence in fences { fence.rollback() } }

@@ -10,13 +10,13 @@ final class AppliedTable {
 
   let table: TableDescriptor
   private let name: String
+  private let ownRows: String
   private let relation: ChangeMessage.Relation
   /// Those here, in the order of the publisher's.
   private let columns: [ColumnDescriptor]
   /// The columns by which a row is known.
   private let keys: [Int]
   private let isKnownByKey: Bool
-  private let hasMembers: Bool
   private var statements: [[UInt8]: PreparedStatement] = [:]
   private let arena = Arena(initialBytes: 256)
 
@@ -50,7 +50,7 @@ final class AppliedTable {
     self.relation = relation
     self.columns = columns
     name = catalog.fullName(table)
-    hasMembers = catalog.hasMembers(table)
+    ownRows = catalog.ownRows(table)
   }
 
   // MARK: Changes
@@ -72,18 +72,20 @@ final class AppliedTable {
     let known = old ?? new
     let changed = columns.indices.filter { place in
       if new[place] == .unchanged { return false }
-      // Without the old row, the key is as it was. With it, only what is of the key is told.
+      // Without the old row, the key is as it was. With it, only what is of the key is told. Other columns are
+      // assigned whatever they were, so that one statement serves.
       guard let old else { return !keys.contains(place) }
-      return !relation.columns[place].isKey || !isSame(old[place], new[place], message)
+      return !keys.contains(place) || !isSame(old[place], new[place], message)
     }
     guard !changed.isEmpty else { return }
     let shape = try shape(of: known)
-    let marks = columns.indices.map { changed.contains($0) ? 1 : 0 as UInt8 }
+    var marks = [UInt8](repeating: 0, count: columns.count)
+    for place in changed { marks[place] = 1 }
     let statement = statement([1] + marks + shape) {
       let assignments = changed.enumerated().map { "\(SQLWriter.quoted(columns[$1].name)) = $\($0 + 1)" }
       let condition = condition(shape, firstParameter: changed.count + 1)
       return (
-        "UPDATE \(name) SET \(assignments.joined(separator: ", ")) WHERE \(condition.text)",
+        "UPDATE \(ownRows) SET \(assignments.joined(separator: ", ")) WHERE \(condition.text)",
         changed.map { Self.type(columns[$0]) } + condition.types
       )
     }
@@ -98,7 +100,7 @@ final class AppliedTable {
     let shape = try shape(of: old)
     let statement = statement([2] + shape) {
       let condition = condition(shape, firstParameter: 1)
-      return ("DELETE FROM \(name) WHERE \(condition.text)", condition.types)
+      return ("DELETE FROM \(ownRows) WHERE \(condition.text)", condition.types)
     }
     try work.run(statement, try values(compared(shape), of: old, message, statement, work))
   }
@@ -134,9 +136,9 @@ final class AppliedTable {
     }
     let text = parts.joined(separator: " AND ")
     if isKnownByKey { return (text, types) }
-    let identity = hasMembers ? "(tableoid, ctid)" : "ctid"
-    let selected = hasMembers ? "tableoid, ctid" : "ctid"
-    return ("\(text) AND \(identity) = (SELECT \(selected) FROM \(name) WHERE \(text) LIMIT 1)", types)
+    let identity = table.isPartitioned ? "(tableoid, ctid)" : "ctid"
+    let selected = table.isPartitioned ? "tableoid, ctid" : "ctid"
+    return ("\(text) AND \(identity) = (SELECT \(selected) FROM \(ownRows) WHERE \(text) LIMIT 1)", types)
   }
 
   // MARK: Parts
@@ -200,4 +202,9 @@ final class AppliedTable {
     }
     return values
   }
+}
+
+extension CatalogSnapshot {
+  /// A table in a statement, without those that inherit from it: they are published on their own.
+  func ownRows(_ table: TableDescriptor) -> String { (table.isPartitioned ? "" : "ONLY ") + fullName(table) }
 }

@@ -140,7 +140,7 @@ package final class ChangeApplier {
       var names: [String] = []
       for id in ids {
         let table = try target(try self.relation(id)).table
-        if work.tables[table.id]?.takes(current.place) == true { names.append(catalog.fullName(table)) }
+        if work.tables[table.id]?.takes(current.place) == true { names.append(catalog.ownRows(table)) }
       }
       guard !names.isEmpty else { return }
       count += 1

@@ -29,8 +29,8 @@ extension SubscriptionSession {
       }
       let name = catalog.fullName(descriptor)
       if isFirst {
-        if known.state == .copying { try run("TRUNCATE \(name)") }
-        source.partSizeBytes = try hasRows(name) ? .max : Self.partSizeBytes
+        if known.state == .copying { try run("TRUNCATE \(catalog.ownRows(descriptor))") }
+        source.partSizeBytes = try hasRows(catalog.ownRows(descriptor)) ? .max : Self.partSizeBytes
       }
       isFirst = false
       source.beginPart()

@@ -4,11 +4,12 @@ internal import Synchronization
 internal import Syntax
 internal import Transactions
 
-// Deletes messages that are too old, or too many: after a commit that sent some, on the node that leads, once a minute at most. Whole
+// Deletes messages that are too old, or too many: after a commit that sent some, on the node that leads, once a minute, or sooner while more is due. Whole
 // entries go, the oldest first, whoever has not received them yet.
 
 extension TopicStore {
   private static let interval: Int64 = 60 * 1_000_000
+  private static let shortInterval: Int64 = 100_000
   private static let limit = 20_000
 
   func sweep(now: Int64) {
@@ -17,20 +18,27 @@ extension TopicStore {
       lastSweep.compareExchange(expected: before, desired: now, ordering: .relaxed).exchanged, before != 0
     else { return }
     // What cannot be swept now is swept next time.
-    try? sweepAll(now: now)
+    if (try? sweepAll(now: now)) == true {
+      lastSweep.store(now - Self.interval + Self.shortInterval, ordering: .relaxed)
+    }
   }
 
-  func sweepAll(now: Int64) throws(SQLError) {
+  /// Returns whether more is due.
+  func sweepAll(now: Int64) throws(SQLError) -> Bool {
     let reading = try begin(isReadOnly: true)
     defer { reading.rollback() }
     var topics: [(name: String, topic: Topic)] = []
     try records(Topic.topics, reading) { (key, value) throws(SQLError) in
       topics.append((String(decoding: key.dropFirst(3), as: UTF8.self), try Topic(decoding: value)))
     }
-    for (name, topic) in topics where topic.keepsTime > 0 || topic.keepsBytes > 0 { try sweep(name, topic, now: now) }
+    var isMoreDue = false
+    for (name, topic) in topics where topic.keepsTime > 0 || topic.keepsBytes > 0 {
+      if try sweep(name, topic, now: now) { isMoreDue = true }
+    }
+    return isMoreDue
   }
 
-  private func sweep(_ name: String, _ topic: Topic, now: Int64) throws(SQLError) {
+  private func sweep(_ name: String, _ topic: Topic, now: Int64) throws(SQLError) -> Bool {
     let transaction = try begin()
     defer { transaction.rollback() }
     let key = Topic.key(.count, name)
@@ -41,33 +49,35 @@ extension TopicStore {
     }
     let counted = try old.map { (bytes) throws(SQLError) in try TopicRecord.decode(bytes, 2) } ?? [0, 0]
     var (through, size) = (UInt64(bitPattern: counted[0]), counted[1])
-    try forEachEntry(name, from: TopicPlace(version: through + 1), transaction) { place, sizeBytes, _ in
+    let hasUncounted = try forEachEntry(name, from: TopicPlace(version: through + 1), transaction) {
+      place, sizeBytes, _ in
       through = place.version
       size += sizeBytes
       return true
     }
     let oldest = topic.keepsTime > 0 ? now - topic.keepsTime : .min
     var last: TopicPlace?
-    try forEachEntry(name, from: TopicPlace(version: 0), transaction) { place, sizeBytes, sent in
+    let hasOlder = try forEachEntry(name, from: TopicPlace(version: 0), transaction) { place, sizeBytes, sent in
       guard sent < oldest || (topic.keepsBytes > 0 && size > topic.keepsBytes) else { return false }
       last = place
       size -= sizeBytes
       return true
     }
     let new = TopicRecord.encode([Int64(bitPattern: through), size])
-    guard new != old else { return }
+    guard new != old else { return false }
     try sqlErrors { () throws(TransactionError) in
       if let last { try transaction.deleteRange(Topic.key(.messages, name), Topic.key(name, from: last) + [0]) }
       try transaction.put(key, new)
       _ = try transaction.commit(durable: false)
     }
+    return hasUncounted || hasOlder
   }
 
   /// Calls `body` with the place, the size and the time of entries until it returns false; with at most so many that others
-  /// do not wait long.
+  /// do not wait long, and returns whether it were as many.
   private func forEachEntry(
     _ name: String, from start: TopicPlace, _ transaction: Transaction, _ body: (TopicPlace, Int64, Int64) -> Bool
-  ) throws(SQLError) {
+  ) throws(SQLError) -> Bool {
     try sqlErrors { () throws(TransactionError) in
       let range = KeyRange(
         lower: Topic.key(name, from: start), upper: KeyRange.end(ofPrefix: Topic.key(.messages, name)))
@@ -78,9 +88,10 @@ extension TopicStore {
         count += 1
         let size = unsafe cursor.key.count + cursor.value.count
         guard unsafe body(TopicEntry.place(cursor.key), Int64(size), TopicEntry.sent(cursor.value)) else {
-          return
+          return false
         }
       }
+      return count == Self.limit
     }
   }
 }

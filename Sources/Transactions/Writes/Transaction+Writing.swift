@@ -109,6 +109,13 @@ extension Transaction {
     unsafe writes.deleteRange(start, end, &arena)
   }
 
+  /// Whether it has written a key that begins so. Of what is staged, locks count too.
+  package func mayHaveWritten(prefix: [UInt8]) -> Bool {
+    settle()
+    let range = KeyRange(prefix: prefix)
+    return unsafe writes.hasWritten(in: range) || staged?.hasLocks(in: range) ?? false
+  }
+
   /// Adds metadata to the batch (see `WriteBatch.MetadataTag`).
   package func addMetadata(tag: UInt8, _ bytes: [UInt8]) {
     var writer = ByteWriter()

@@ -224,12 +224,18 @@ struct WriteSet {
   }
 
   /// Whether any key in `range` is locked here alone.
-  func hasClaimed(in range: KeyRange) -> Bool {
+  func hasClaimed(in range: KeyRange) -> Bool { unsafe hasEntry(in: range) { unsafe claim($0) != nil } }
+
+  func hasWritten(in range: KeyRange) -> Bool {
+    unsafe mayHaveRangeDeletions(in: range) || hasEntry(in: range) { unsafe entries[$0].kind != WriteEntry.none }
+  }
+
+  private func hasEntry(in range: KeyRange, _ test: (Int) -> Bool) -> Bool {
     var position = unsafe range.lower.withUnsafeBytes { unsafe index.lowerBound($0, in: entries) }
     while unsafe !index.isEnd(position) {
       let identifier = unsafe Int(index.identifier(at: position))
       guard unsafe range.contains(entries.pointer(identifier).pointee.keyBytes) else { return false }
-      if unsafe claim(identifier) != nil { return true }
+      if test(identifier) { return true }
       position = unsafe index.after(position)
     }
     return false
