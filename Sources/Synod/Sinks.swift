@@ -130,6 +130,7 @@ package final class ParameterConverter {
 
   /// - Throws: 08P01 for a wrong number of parameters, 22P02 and its like for text that is not of the type.
   package func convert(_ parameters: [SQLValue], for statement: PreparedStatement) throws(SQLError) -> [Datum] {
+    if statement.hasOldTypes { session.renewTypes(of: statement) }
     let types = statement.parameterTypes
     guard parameters.count == types.count else {
       throw SQLError(

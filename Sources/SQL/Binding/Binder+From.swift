@@ -395,6 +395,7 @@ extension Binder {
       for argument in given { arguments.append(try bind(argument.value, outer, .fromFunction)) }
       let named = try arranged(arguments, by: fitting)
       if let named { arguments = named.arguments }
+      arguments.removeAll(where: \.standsForResult)
       let single = items.count == 1 ? reference.alias?.name : nil
       if resolver.registry.functions(named: key).isAggregate {
         throw SQLError(

@@ -30,10 +30,7 @@ extension Binder {
     }
     let named = try arranged(arguments, by: fitting)
     if let named { arguments = named.arguments }
-    // Drivers give a parameter for what a function returns, and call it void.
-    arguments.removeAll { argument in
-      if case .parameter = argument.node { argument.type.id == .void } else { false }
-    }
+    arguments.removeAll(where: \.standsForResult)
     var takesRow = false
     if JSONRecords.takingRows.contains(name), name != "row_to_json" || arguments.count == 1 {
       takesRow = arguments.first?.type.id.isRecord == true
@@ -545,4 +542,9 @@ extension Binder {
     }
     return SortKey(expression, descending: descending, nullsFirst: item.nulls.map { $0 == .first })
   }
+}
+
+extension TypedExpression {
+  /// Drivers give a parameter for what a function returns, and call it void.
+  var standsForResult: Bool { if case .parameter = node { type.id == .void } else { false } }
 }

@@ -49,9 +49,10 @@ package final class NotificationHub: Sendable {
       // Under the lock: nothing is told to others in between, so that what follows comes behind it.
       var isLate = false
       var from = after
+      let wanted = Set(channels)
       while from < state.told {
         let batch = NotificationBatch(manager, after: from, through: state.told)
-        for said in batch.said where channels.contains(said.channel) && listener.add(said) { isLate = true }
+        for said in batch.said where wanted.contains(said.channel) && listener.add(said) { isLate = true }
         if batch.through == from { break }
         from = batch.through
       }

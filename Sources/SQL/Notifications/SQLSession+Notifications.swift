@@ -20,8 +20,9 @@ final class SessionNotifications {
     fileprivate var messages = 0
   }
 
-  /// What is listened to, the oldest first.
-  fileprivate(set) var channels: [String] = []
+  /// What is listened to, each with a greater number than those before it.
+  fileprivate var channels: [String: Int] = [:]
+  private var listenings = 0
   fileprivate var listener: NotificationListener?
   fileprivate var texts: [NotificationText] = []
   /// The same, to be said once each.
@@ -72,20 +73,24 @@ final class SessionNotifications {
     while messages.count > mark.messages { sizeBytes -= messages.removeLast().text.count + 8 }
   }
 
-  /// What the channels will be.
-  fileprivate func granted() -> [String] {
-    var result = channels
+  /// Changes the channels, and tells how.
+  fileprivate func grant(_ wishes: [Wish]) -> (new: [String], left: [String]) {
+    var before: [String: Bool] = [:]
+    func set(_ name: String, isHeard: Bool) {
+      if before[name] == nil { before[name] = channels[name] != nil }
+      listenings += 1
+      channels[name] = isHeard ? channels[name] ?? listenings : nil
+    }
     for wish in wishes {
       switch wish {
-      case .listen(let name): if !result.contains(name) { result.append(name) }
-      case .unlisten(let name): result.removeAll { $0 == name }
-      case .unlistenAll: result = []
+      case .listen(let name): set(name, isHeard: true)
+      case .unlisten(let name): set(name, isHeard: false)
+      case .unlistenAll: for name in Array(channels.keys) { set(name, isHeard: false) }
       }
     }
-    return result
+    let changed = before.filter { $1 != (channels[$0] != nil) }
+    return (changed.compactMap { $1 ? nil : $0 }, changed.compactMap { $1 ? $0 : nil })
   }
-
-  fileprivate func set(_ channels: [String]) { self.channels = channels }
 }
 
 extension SQLSession {
@@ -142,7 +147,7 @@ extension SQLSession {
     }
   }
 
-  var listeningChannels: [String] { notifications?.channels ?? [] }
+  var listeningChannels: [String] { notifications?.channels.sorted { $0.value < $1.value }.map(\.key) ?? [] }
   var notificationHub: NotificationHub { database.notifications }
 
   // MARK: The transaction's end
@@ -171,7 +176,7 @@ extension SQLSession {
       database.topics.sweep(now: statementStart)
     }
     guard let notifications, notifications.hasWork else { return }
-    if !notifications.wishes.isEmpty { listen(to: notifications.granted(), after: notifications.beginning) }
+    if !notifications.wishes.isEmpty { grant(notifications.wishes, after: notifications.beginning) }
     if !notifications.texts.isEmpty {
       // A lease may have been given back, for which somebody waits.
       if notifications.texts.contains(where: { $0.channel == LeaseStore.channel }) { database.leases.clock.tell() }
@@ -184,14 +189,11 @@ extension SQLSession {
   /// The transaction is over.
   func forgetNotifications() { notifications?.goBack(to: SessionNotifications.Mark()) }
 
-  private func listen(to channels: [String], after version: Version) {
+  private func grant(_ wishes: [SessionNotifications.Wish], after version: Version) {
     let notifications = makeNotifications()
-    let old = notifications.channels
-    let new = channels.filter { !old.contains($0) }
-    let left = old.filter { !channels.contains($0) }
-    notifications.set(channels)
+    let (new, left) = notifications.grant(wishes)
     if let listener = notifications.listener, !left.isEmpty { database.notifications.ignore(listener, left) }
-    if channels.isEmpty { notifications.listener = nil }
+    if notifications.channels.isEmpty { notifications.listener = nil }
     guard !new.isEmpty else { return }
     let listener = notifications.listener ?? NotificationListener(wake: onNotification ?? {})
     notifications.listener = listener
@@ -218,8 +220,7 @@ extension SQLSession {
   package func takeNotifications() -> [SQLNotification]? {
     guard let notifications, let listener = notifications.listener else { return [] }
     guard let said = listener.take() else { return nil }
-    let channels = notifications.channels
-    return said.filter { channels.contains($0.channel) }
+    return said.filter { notifications.channels[$0.channel] != nil }
   }
 
   // MARK: Going on elsewhere
@@ -229,7 +230,7 @@ extension SQLSession {
   func replayOfListening() -> String? {
     guard isListening, let notifications, !notifications.channels.isEmpty else { return nil }
     notifications.replayed = database.notifications.told
-    let names = notifications.channels.map { $0.utf8.map { String($0, radix: 16) }.joined(separator: " ") }
+    let names = listeningChannels.map { $0.utf8.map { String($0, radix: 16) }.joined(separator: " ") }
     return "SELECT synod_recall_listening('\(names.joined(separator: ","))', \(notifications.replayed.rawValue))"
   }
 
@@ -244,7 +245,6 @@ extension SQLSession {
     let names = names.split(separator: ",").map { name in
       String(decoding: name.split(separator: " ").compactMap { UInt8($0, radix: 16) }, as: UTF8.self)
     }
-    let known = listeningChannels
-    listen(to: known + names.filter { !known.contains($0) }, after: Version(UInt64(clamping: version)))
+    grant(names.map { .listen($0) }, after: Version(UInt64(clamping: version)))
   }
 }

@@ -146,6 +146,14 @@ extension Planner {
     let indexKeys = boundedKeys(table, index)
     path.keyColumns = indexKeys.map(\.keyColumn)
     let (used, combinations) = addBounds(indexKeys, scan, conditions, keys, to: &path)
+    // Behind single values, a long list may name more keys than there are rows to test.
+    if combinations > 64, case let place = path.equal.prefix(while: \.isSingle).count, place > 0,
+      case let others = keys.filter({ $0.count == 1 || !isSubject($0.subject, indexKeys[place], scan) }),
+      others.count < keys.count,
+      let tested = self.path(scan, index, conditions, others, needed), tested.weight < Double(combinations)
+    {
+      return tested
+    }
     if let index, !path.hasBounds, let condition = rareValues(of: index, scan, conditions) {
       (path.skipsNulls, path.conditions) = (true, [condition])
     }

@@ -48,6 +48,8 @@ struct RoutineState {
 }
 
 extension SQLSession {
+  package var isInRoutine: Bool { routines.depth > 0 }
+
   // MARK: What calls need
 
   func emptyPlan() throws(SQLError) -> PlannedStatement {

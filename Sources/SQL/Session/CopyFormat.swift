@@ -56,12 +56,12 @@ struct CopyOptions {
       case "delimiter": delimiter = try byte(option)
       case "null": null = Array(text(option).utf8)
       case "header":
-        switch option.value {
-        case nil, .word("true"), .word("on"), .number("1"): header = true
-        case .word("match"):
+        switch option.value.map(SQLSession.text)?.lowercased() {
+        case nil, "true", "on", "1": header = true
+        case "match":
           header = true
           matchesHeader = true
-        case .word("false"), .word("off"), .number("0"): header = false
+        case "false", "off", "0": header = false
         default:
           throw SQLError(
             .syntaxError, "header requires a Boolean value or \"match\"", position: place(option.position))

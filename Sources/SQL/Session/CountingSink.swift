@@ -21,6 +21,7 @@ final class CountingSink: ResultSink {
     unsafe try inner.row(values)
   }
   func completed(_ tag: String) { inner.completed(tag) }
+  func preferBinary() { inner.preferBinary() }
   func empty() { inner.empty() }
   func notice(_ notice: SQLNotice) { inner.notice(notice) }
   func copyOut(_ description: CopyDescription) throws(SQLError) {

@@ -63,6 +63,8 @@ package struct CopyDescription: Hashable, Sendable {
 package protocol ResultSink: AnyObject {
   /// The shape of the rows that follow.
   func columns(_ columns: [ColumnDescription]) throws(SQLError)
+  /// The rows of this statement are of a BINARY cursor.
+  func preferBinary()
   /// One row: a value for each column, borrowed until this call returns. Throwing ends the statement with that error.
   func row(_ values: UnsafeBufferPointer<Value>) throws(SQLError)
   /// The statement is done; `tag` is PostgreSQL's command tag, such as `INSERT 0 1`.
@@ -83,6 +85,7 @@ package protocol ResultSink: AnyObject {
 
 extension ResultSink {
   package func empty() {}
+  package func preferBinary() {}
   package func statementBegins() {}
   package func notice(_ notice: SQLNotice) {}
   package func copyOut(_ description: CopyDescription) throws(SQLError) {}

@@ -34,6 +34,18 @@ extension SQLSession {
   /// Rolls the open block back; nothing happens where none is open.
   package func rollbackBlock() { abandon() }
 
+  /// A program's values have no types of SQL's, so its statements may follow their tables. What is wrong, running it says.
+  package func renewTypes(of statement: PreparedStatement) {
+    switch statement.statement {
+    case .query, .insert, .update, .delete, .merge: break
+    default: return
+    }
+    startClock()
+    try? attended { () throws(SQLError) in
+      try self.inferringTypes(of: statement) { () throws(SQLError) in _ = try self.plan(statement) }
+    }
+  }
+
   /// Runs a prepared statement with values for its parameters.
   package func run(
     _ statement: PreparedStatement, parameters: [Datum], into sink: any ResultSink

@@ -280,7 +280,12 @@ extension SQLSession {
   }
 
   func binder(for prepared: PreparedStatement) throws(SQLError) -> Binder {
-    let binder = try makeBinder(parameterTypes: prepared.givenTypes, checksRights: !prepared.isInternal)
+    let binder = try makeBinder(parameterTypes: prepared.bindingTypes, checksRights: !prepared.isInternal)
+    if !prepared.areTypesFixed {
+      prepared.inference = (binder.catalog.serial, searchPath)
+    } else if let known = prepared.inference, known != (binder.catalog.serial, searchPath) {
+      prepared.hasOldTypes = prepared.parameterTypes != prepared.givenTypes
+    }
     binder.resolver.allowsParameters = !prepared.isSimple
     binder.variables = prepared.variables
     binder.transitions = prepared.transitions

@@ -49,7 +49,7 @@ extension SQLSession {
       }
     }
     var statement = explain.statement
-    var (values, types) = (parameters, prepared.givenTypes)
+    var (values, types) = (parameters, prepared.bindingTypes)
     var made: Syntax.CreateTableAs?
     let definition = DefinitionRunner(self, sink, prepared, parameters)
     if case .createTableAs(let create) = statement {

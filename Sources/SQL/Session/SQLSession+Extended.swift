@@ -111,12 +111,27 @@ extension SQLSession {
       text: text, types: types, isSimple: false, escapesStrings: settings.frequent.escapesStrings)
     if block != .failed, let known = repeated.find(key, settings: settings.meaning) {
       known.isResultFixed = false
-      try inTransaction { () throws(SQLError) in _ = try self.runner(known) }
+      try inferringTypes(of: known) { () throws(SQLError) in _ = try self.runner(known) }
       return known
     }
     let statement = try makePrepared(text, types)
     repeated.note(key, statement)
     return statement
+  }
+
+  /// Runs `plan`, which may give the statement's parameters other types.
+  func inferringTypes(of statement: PreparedStatement, _ plan: () throws(SQLError) -> Void) throws(SQLError) {
+    try inTransaction { () throws(SQLError) in
+      if statement.hasOldTypes { statement.runner = nil }
+      // It stays so if planning fails half way.
+      (statement.areTypesFixed, statement.hasOldTypes) = (false, true)
+      defer {
+        statement.areTypesFixed = true
+        if statement.hasOldTypes { statement.runner = nil }
+      }
+      try plan()
+      statement.hasOldTypes = false
+    }
   }
 
   private func makePrepared(_ text: String, _ given: [SQLType]) throws(SQLError) -> PreparedStatement {
@@ -126,7 +141,7 @@ extension SQLSession {
     let prepared = PreparedStatement(
       text: text, statement: parsed?.statement, position: 0, parameterTypes: types)
     guard let statement = parsed?.statement else { return prepared }
-    try inTransaction { () throws(SQLError) in
+    try inferringTypes(of: prepared) { () throws(SQLError) in
       switch statement {
       case .query, .insert, .update, .delete, .merge: _ = try self.runner(prepared)
       case .call(let call):
@@ -134,6 +149,9 @@ extension SQLSession {
         let bound = try binder.procedure(call.call)
         try SQLSession.settleParameters(binder)
         prepared.describe(parameterTypes: binder.resolver.parameterTypes, columns: bound.columns)
+      case .fetch, .execute:
+        prepared.borrowsColumns = true
+        fallthrough
       default:
         let inner = try statement.overRows.map { (inner) throws(SQLError) in try self.plan(prepared.part(inner)) }
         prepared.describe(parameterTypes: inner?.parameterTypes ?? types, columns: self.utilityColumns(statement))
@@ -184,6 +202,9 @@ extension SQLSession {
         name.isEmpty ? "unnamed prepared statement does not exist" : "prepared statement \"\(name)\" does not exist"
       statementFailed()
       throw SQLError(SQLState(rawValue: "26000"), shown)
+    }
+    if statement.borrowsColumns {
+      statement.describe(parameterTypes: statement.parameterTypes, columns: statement.statement.flatMap(utilityColumns))
     }
     return statement
   }
@@ -258,7 +279,11 @@ extension SQLSession {
   private func move(
     _ portal: Portal, maxRows: Int, isPart: Bool, _ sink: any ResultSink
   ) throws(SQLError) -> Bool {
-    if maxRows <= 0, portal.rows == nil {
+    do throws(SQLError) { if portal.rows == nil { try portal.checkTypes() } } catch {
+      statementFailed()
+      throw error
+    }
+    if portal.rows == nil, maxRows <= 0 || portal.columns == nil {
       try run(portal.statement, portal.parameters, sink, isPart: isPart, mayDefer: true)
       portal.isComplete = true
       return true
@@ -269,7 +294,7 @@ extension SQLSession {
     }
     if portal.rows == nil { try begin(portal, isPart: isPart, sink) }
     guard let rows = portal.rows else { return true }
-    if let columns = portal.statement.columns { try sink.columns(columns) }
+    if let columns = portal.columns { try sink.columns(columns) }
     if let cursor = portal.cursor { portal.position = cursor.position }
     var given = 0
     var isAtEnd = false
@@ -280,7 +305,7 @@ extension SQLSession {
           break
         }
         // Rows without columns are kept with one.
-        let width = min(row.count, portal.statement.columns?.count ?? row.count)
+        let width = min(row.count, portal.columns?.count ?? row.count)
         try unsafe sink.row(UnsafeBufferPointer(start: row.pointer, count: width))
         portal.position += 1
         given += 1
@@ -333,7 +358,7 @@ extension SQLSession {
     let keeper = KeepingSink(self, sink)
     try run(portal.statement, portal.parameters, keeper, isPart: isPart)
     portal.rows = CursorRows(keeper.rows ?? keptRows(width: 1))
-    portal.tag = keeper.tag
+    (portal.rowColumns, portal.tag) = (keeper.columns, keeper.tag)
   }
 
   private func stream(_ portal: Portal, isPart: Bool) throws(SQLError) -> Bool {
@@ -344,7 +369,7 @@ extension SQLSession {
     guard runner.canBeSuspended(in: transaction) else { return false }
     hasRun = true
     portal.rows = CursorRows(try RowStream(runner, self, portal.parameters), keepingIn: nil)
-    portal.tag = "SELECT 0"
+    (portal.rowColumns, portal.tag) = (runner.columns, "SELECT 0")
     return true
   }
 
@@ -360,12 +385,14 @@ private final class KeepingSink: ResultSink {
   private let inner: any ResultSink
   private let session: SQLSession
   private(set) var rows: KeptRows?
+  private(set) var columns: [ColumnDescription]?
   private(set) var tag = ""
   init(_ session: SQLSession, _ inner: any ResultSink) {
     self.session = session
     self.inner = inner
   }
   func columns(_ columns: [ColumnDescription]) throws(SQLError) {
+    self.columns = columns
     rows = session.keptRows(width: columns.count)
   }
   func row(_ values: UnsafeBufferPointer<Value>) throws(SQLError) {

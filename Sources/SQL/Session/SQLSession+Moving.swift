@@ -57,7 +57,7 @@ extension SQLSession {
     }
     for (name, statement) in prepared.sorted(by: { $0.key < $1.key }) {
       steps.append(
-        .prepare(name: name, text: statement.text, parameterTypes: statement.givenTypes.map(\.id.rawValue)))
+        .prepare(name: name, text: statement.text, parameterTypes: statement.bindingTypes.map(\.id.rawValue)))
     }
     // Rights were checked for whoever prepared; what follows may have fewer.
     if let authorization { steps.append(.query("SET SESSION AUTHORIZATION \(Self.identifier(authorization))")) }

@@ -197,7 +197,7 @@ extension SQLSession {
   }
 
   private func lock(_ lock: Syntax.LockTable) throws(SQLError) -> String {
-    guard block == .explicit else {
+    guard block != .none || routines.depth > 0 else {
       throw SQLError(.noActiveTransaction, "LOCK TABLE can only be used in transaction blocks")
     }
     let binder = try makeBinder()
@@ -277,7 +277,7 @@ extension SQLSession {
     let statement = PreparedStatement(
       text: writer.text, statement: prepare.statement, position: 0, parameterTypes: types)
     _ = try plan(statement)
-    statement.isResultFixed = true
+    (statement.isResultFixed, statement.areTypesFixed) = (true, true)
     statement.isFromSQL = true
     prepared[prepare.name.text] = statement
     unrevertedChanges &+= 1
@@ -367,7 +367,7 @@ extension SQLSession {
       isScrollable: declare.scroll != false,
       isHeld: declare.hold, rows: try rows(of: runner, parameters, keeps: declare.scroll != false || declare.hold),
       columns: runner.columns.dropLast(target?.names.count ?? 0))
-    cursor.target = target
+    (cursor.target, cursor.isBinary) = (target, declare.binary)
     cursor.depth = savepoints.count
     cursors[declare.name.text] = cursor
     return "DECLARE CURSOR"
@@ -403,6 +403,7 @@ extension SQLSession {
     if let cursor = portal.cursor { return cursor }
     if portal.rows == nil {
       guard !portal.isComplete else { return nil }
+      try portal.checkTypes()
       portal.depth = savepoints.count
       portal.rows = try rows(
         of: try runner(portal.statement, for: .given(portal.parameters)), portal.parameters, keeps: true)
@@ -449,6 +450,7 @@ extension SQLSession {
     if found == nil { found = try cursor(ofPortal: fetch.cursor.text) }
     guard let cursor = found else { throw SQLSession.noCursor(fetch.cursor) }
     let isMove = fetch.isMove
+    if !isMove, cursor.isBinary { sink.preferBinary() }
     if !isMove { try sink.columns(cursor.columns) }
     let given = try cursor.move(fetch.direction) { (row) throws(SQLError) in
       if !isMove { try unsafe sink.row(UnsafeBufferPointer(start: row.pointer, count: cursor.columns.count)) }

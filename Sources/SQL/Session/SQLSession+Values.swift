@@ -27,6 +27,8 @@ enum ParameterValues {
 struct Replanning {
   private let shape: Int
   private let isAlways: Bool
+  /// It is only for what intervals of parameters may hold, which is a guess, and mostly too high.
+  let isForIntervals: Bool
   private var pause = 0
   private var waited = 0
 
@@ -37,13 +39,18 @@ struct Replanning {
   init?(_ plan: PlannedStatement) {
     guard plan.comparesParameters else { return nil }
     var (cost, read, most, tables) = (0.0, 0.0, 0.0, 0.0)
+    var interval = 0.0
     for root in plan.roots {
+      var sortsForFew = false
+      root.visit { if case .topN = $0.kind { sortsForFew = true } }
       cost += root.cost
       root.visit { node in
         guard case .scan(let scan) = node.kind else { return }
         tables += 1
-        // What an interval of parameters holds is a guess, and mostly too high.
-        guard scan.path.lower == nil, scan.path.upper == nil else { return }
+        guard scan.path.lower == nil, scan.path.upper == nil else {
+          if sortsForFew || scan.filter?.hasParameter == true { interval = max(interval, node.cost) }
+          return
+        }
         if !scan.path.hasBounds || scan.filter?.hasParameter == true { read += node.cost }
         // Under LIMIT a scan is cheap only if its filter lets enough rows through.
         if scan.filter?.hasParameter == true { most = max(most, node.cost) }
@@ -51,7 +58,8 @@ struct Replanning {
     }
     cost = min(cost, read)
     let planning = max(tables, 1) * Self.planningCost
-    guard max(cost, most) > 3 * planning else { return nil }
+    isForIntervals = max(cost, most) <= 3 * planning
+    guard !isForIntervals || interval > 3 * planning else { return nil }
     shape = plan.shape
     isAlways = cost > 50 * planning
   }

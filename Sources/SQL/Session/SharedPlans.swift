@@ -116,7 +116,7 @@ extension SQLSession {
       return nil
     }
     if runner !== known {
-      guard runner.replanning == nil, !plan.statement.mayPass,
+      guard runner.replanning?.isForIntervals ?? true, !plan.statement.mayPass,
         runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo),
         let fitness = runner.plan.fitness(database.statistics),
         // Statements in functions have no clock of their own to be judged by.

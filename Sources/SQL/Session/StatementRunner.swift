@@ -221,6 +221,14 @@ package final class PreparedStatement {
   /// The types of the parameters: those given, then what the statement tells.
   package fileprivate(set) var parameterTypes: [SQLType]
   let givenTypes: [SQLType]
+  /// Values are read as `parameterTypes` before it is planned again, so those stay, whatever becomes of its tables.
+  var areTypesFixed = false
+  /// What its types were inferred from, and whether it has met another catalog or path since.
+  var inference: (catalogSerial: UInt64, searchPath: [String])?
+  package internal(set) var hasOldTypes = false
+  var bindingTypes: [SQLType] { areTypesFixed ? parameterTypes : givenTypes }
+  /// FETCH and EXECUTE have the columns of what their name stands for at the time.
+  var borrowsColumns = false
   /// The columns of the rows; nil if there are none.
   package fileprivate(set) var columns: [ColumnDescription]?
   var runner: StatementRunner?
@@ -293,7 +301,10 @@ package final class PreparedStatement {
 package final class Portal {
   package let statement: PreparedStatement
   let parameters: [Datum]
+  let parameterTypes: [SQLType]
   var rows: CursorRows?
+  /// Those of `rows`: its statement may get others.
+  var rowColumns: [ColumnDescription]?
   var position = 0
   /// How many savepoints there were when the rows began.
   var depth = 0
@@ -307,19 +318,26 @@ package final class Portal {
   init(_ statement: PreparedStatement, _ parameters: [Datum]) {
     self.statement = statement
     self.parameters = parameters
+    parameterTypes = statement.parameterTypes
   }
 
   init(_ cursor: Cursor) {
     statement = PreparedStatement(text: cursor.text, statement: cursor.statement, position: 0, parameterTypes: [])
     statement.describe(parameterTypes: [], columns: cursor.columns)
-    parameters = []
+    (parameters, parameterTypes) = ([], [])
     rows = cursor.rows
     tag = "SELECT 0"
     self.cursor = cursor
   }
 
   /// What the portal's rows look like.
-  package var columns: [ColumnDescription]? { statement.columns }
+  package var columns: [ColumnDescription]? { rowColumns ?? statement.columns }
+
+  /// Before it begins: the unnamed statement may have been parsed again.
+  func checkTypes() throws(SQLError) {
+    guard parameterTypes != statement.parameterTypes else { return }
+    throw SQLError(.featureNotSupported, "the types of the portal's parameters have changed", hint: "Bind it again.")
+  }
 }
 
 /// A cursor of DECLARE.
@@ -329,6 +347,7 @@ final class Cursor {
   let text: String
   let isScrollable: Bool
   var isHeld: Bool
+  var isBinary = false
   let rows: CursorRows
   /// How many savepoints there were when it was declared.
   var depth = 0

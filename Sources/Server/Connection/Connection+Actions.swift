@@ -141,6 +141,7 @@ extension Connection {
   private func query(_ text: String) {
     begin(text)
     sink.begin(describes: true)
+    session.closePortal("")
     do throws(SQLError) {
       let isAnswered = follows ? try answerReplication(text) : false
       if isAnswered {

@@ -141,7 +141,13 @@ final class WireSink: ResultSink {
     connection.wire.output.commandComplete(tag)
   }
 
-  func statementBegins() { connection.renewStatementLimit() }
+  /// Bind has its own say.
+  func preferBinary() { if describes { formats = [true] } }
+
+  func statementBegins() {
+    formats = []
+    connection.renewStatementLimit()
+  }
   func empty() { connection.wire.output.emptyQuery() }
 
   func notice(_ notice: SQLNotice) {
@@ -151,6 +157,8 @@ final class WireSink: ResultSink {
     report.severity = WireReport.Severity(rawValue: notice.severity.rawValue) ?? .notice
     if notice.content.state.rawValue == "XX000" { report.sqlState = "00000" }
     connection.wire.output.notice(report)
+    // A function may run for long, and say much. Whatever ends the waiting ends it, too.
+    if connection.session.isInRoutine { try? connection.flushResult() }
   }
 
   private static func rank(_ severity: String?) -> Int {
