@@ -90,9 +90,10 @@ struct ServeCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "How long earlier states can be read (AS OF SYSTEM TIME), at least; what was overwritten keeps its space so long.",
+      "How long earlier states can be read (AS OF SYSTEM TIME), at least; what was overwritten keeps its space so long. "
+        + "(default: 0, with --etcd 600)",
       valueName: "seconds"))
-  var history = 0
+  var history: Int?
 
   @Option(help: ArgumentHelp("How long running statements may take to end after SIGTERM.", valueName: "seconds"))
   var drainTimeout = 30.0
@@ -149,7 +150,8 @@ struct ServeCommand: ParsableCommand {
     // Tables and clients take a descriptor each.
     ResourceLimits.raiseOpenFiles()
     var databaseOptions = boundMemory()
-    databaseOptions.history = .seconds(history)
+    // etcd's clients read lists page by page at one revision, and want to hear what keys were before.
+    databaseOptions.history = .seconds(history ?? (etcd ? 600 : 0))
     if untilInputEnds {
       Thread.detachNewThread {
         var byte: UInt8 = 0

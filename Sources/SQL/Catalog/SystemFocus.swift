@@ -68,7 +68,7 @@ extension SystemRelation {
     "pg_views": ["schemaname", "viewname"], "columns": ofTables, "tables": ofTables, "views": ofTables,
     "constraint_column_usage": ofConstraints.union(["table_name"]), "key_column_usage": ofConstraints.union(ofTables),
     "referential_constraints": ofConstraints, "table_constraints": ofConstraints.union(ofTables),
-    "sequences": ["sequence_schema", "sequence_name"],
+    "sequences": ["sequence_schema", "sequence_name"], "synod_leases": ["name"],
   ]
 
   /// The columns for whose values rows can be made without all others.

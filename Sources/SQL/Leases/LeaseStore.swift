@@ -195,7 +195,7 @@ package final class LeaseStore: Sendable {
   }
 
   /// All leases by name, and how long each still holds, in nanoseconds; nil where this node does not know.
-  func all() throws(SQLError) -> [(name: String, lease: Lease, left: UInt64?)] {
+  func all(named name: String? = nil) throws(SQLError) -> [(name: String, lease: Lease, left: UInt64?)] {
     var options = TransactionOptions(isReadOnly: true)
     options.isLocal = true
     let manager = self.manager
@@ -204,7 +204,8 @@ package final class LeaseStore: Sendable {
     var found: [(name: String, value: [UInt8])] = []
     try sqlErrors { () throws(TransactionError) in
       _ = try transaction.snapshot
-      let cursor = try transaction.cursor(KeyRange(prefix: [Lease.space, 1]), isRemembered: false)
+      let one = name.map { KeyRange(lower: Lease.key($0), upper: Lease.key($0) + [0]) }
+      let cursor = try transaction.cursor(one ?? KeyRange(prefix: [Lease.space, 1]), isRemembered: false)
       defer { cursor.close() }
       while try cursor.next() {
         unsafe found.append((String(decoding: cursor.key.dropFirst(2), as: UTF8.self), [UInt8](cursor.value)))

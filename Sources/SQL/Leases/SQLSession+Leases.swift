@@ -273,7 +273,7 @@ extension SystemCatalog {
       15002, "synod_leases",
       "name text, holder text, token int8, acquired_at timestamptz, ttl_seconds float8, remaining_seconds float8"
     ) { context throws(SQLError) in
-      (try context.leases?.all() ?? []).map { name, lease, left in
+      (try context.leases?.all(named: context.focus?.name) ?? []).map { name, lease, left in
         [
           text(name), lease.isHeld && !lease.holder.isEmpty ? text(lease.holder) : .null,
           .int(Int64(clamping: lease.token)), .int(lease.acquired), .double(Double(lease.timeToLive) / 1e6),

@@ -4,14 +4,16 @@ internal import Transactions
 
 /// What was said between two versions, or the first part of it.
 struct NotificationBatch {
-  private static let sizeBytes = 4 << 20
+  static let mostSizeBytes = 4 << 20
+  let sizeBytes: Int
 
   private(set) var said: [SQLNotification] = []
   /// Everything up to here is in it: whole transactions.
   private(set) var through: Version
 
   /// Reads this node's own state. What cannot be read now, because a table is being mended, is left for the next time.
-  init(_ manager: TransactionManager, after: Version, through last: Version) {
+  init(_ manager: TransactionManager, after: Version, through last: Version, sizeBytes: Int = mostSizeBytes) {
+    self.sizeBytes = min(sizeBytes, Self.mostSizeBytes)
     through = after
     var options = TransactionOptions(isolation: .repeatableRead, isReadOnly: true)
     options.isLocal = true
@@ -37,7 +39,7 @@ struct NotificationBatch {
         if version != current {
           if current != .zero { through = current }
           whole = said.count
-          if size >= Self.sizeBytes { return }
+          if size >= sizeBytes { return }
           current = version
         }
         unsafe size += cursor.value.count

@@ -62,7 +62,8 @@ private final class StoredNotifications: SetIterator {
         .snapshotTooOld, "notifications after version \(version) are not all kept any more",
         detail: "Those up to version \(first) were deleted.", hint: "0 asks for all that is kept.")
     }
-    batch = NotificationBatch(manager, after: min(Version(UInt64(version)), last), through: last)
+    // Only the first few may be wanted.
+    batch = NotificationBatch(manager, after: min(Version(UInt64(version)), last), through: last, sizeBytes: 8 << 10)
   }
 
   func next(_ output: UnsafeMutablePointer<Value>, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
@@ -70,7 +71,7 @@ private final class StoredNotifications: SetIterator {
       guard batch.through < last else { return false }
       try ExecutionState.of(context).stop.check()
       let before = batch.through
-      batch = NotificationBatch(manager, after: before, through: last)
+      batch = NotificationBatch(manager, after: before, through: last, sizeBytes: 2 * batch.sizeBytes)
       next = 0
       guard batch.through > before else {
         throw SQLError(.dataCorrupted, "notifications after version \(before.rawValue) cannot be read")

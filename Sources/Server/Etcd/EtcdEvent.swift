@@ -28,46 +28,77 @@ struct EtcdEvent: Sendable {
 extension EtcdSession {
   typealias Piece = (events: [EtcdEvent], revision: Int64, isLast: Bool)
 
-  /// The events of the next 256 commits, or of fewer that have 4 MiB: who is minutes behind does not have them all in memory.
-  func piece(after revision: Int64, withPrevious: Bool) async throws(WireReport) -> Piece {
+  private static var pieceCommits: Int { 1024 }
+
+  /// What the watches may want of the next commits, up to about 4 MiB: who is minutes behind does not have them all in memory.
+  func piece(after revision: Int64, for watches: [EtcdWatch]) async throws(WireReport) -> Piece {
+    // 0 would ask for whatever is left.
+    let (revision, range) = (max(revision, 1), EtcdRange(around: watches.map(\.range)))
     let sizes = try await run(
       """
-      SELECT version, (SELECT sum(length(key) + coalesce(length(value), 0))::bigint FROM etcd.event WHERE transaction = n.payload::bigint)
-      FROM (SELECT version, payload FROM synod_notifications($1) WHERE channel = 'etcd' LIMIT 256) n ORDER BY version
-      """, [.integer(revision)])
+      SELECT v, n.version, (
+        SELECT sum(length(key) + coalesce(length(value), 0))::bigint FROM etcd.event
+        WHERE transaction = n.payload::bigint AND \(range.condition(2)))
+      FROM synod_snapshot_version() v LEFT JOIN (\(Self.commits) LIMIT \(Self.pieceCommits)) n ON true ORDER BY 2
+      """, [.integer(revision)] + range.parameters)
     var size: Int64 = 0
     let last = sizes.rows.indices.first { row in
-      size += sizes.integer(row, 1) ?? 0
-      return size >= 4 << 20 || row == 255
+      size += sizes.integer(row, 2) ?? 0
+      return size >= 4 << 20 || row + 1 == Self.pieceCommits
     }
-    let end = last.flatMap { sizes.integer($0, 0) }
-    let (events, now) = try await events(after: revision, through: end ?? .max, withPrevious: withPrevious)
-    return (events, end ?? now, end == nil)
+    let end = last.flatMap { sizes.integer($0, 1) } ?? sizes.integer(0, 0) ?? revision
+    let wanted = (0...(last ?? sizes.rows.count - 1)).filter { sizes.bytes($0, 2) != nil }
+    guard let first = wanted.first, let final = wanted.last, let start = sizes.integer(first, 1) else {
+      return ([], end, last == nil)
+    }
+    let rows = try await run(
+      Self.text(ofEvents: Self.commits + " LIMIT $2", where: range.condition(3)),
+      [.integer(start - 1), .integer(Int64(final - first + 1))] + range.parameters)
+    return (try await events(rows, withPrevious: watches.contains(where: \.wantsPrevious)), end, last == nil)
   }
 
-  /// Everything that is kept of what happened after a revision, and the version at which it was read.
-  func events(
-    after revision: Int64, through end: Int64 = .max, withPrevious: Bool
-  ) async throws(WireReport) -> (events: [EtcdEvent], revision: Int64) {
-    let rows = try await run(
-      """
-      SELECT v, e.* FROM synod_snapshot_version() v LEFT JOIN (
-        SELECT n.version AS revision, e.key, e.value, coalesce(e.created, n.version), e.version, e.lease, e.number
-        FROM synod_notifications($1) n JOIN etcd.event e ON e.transaction = n.payload::bigint
-        WHERE n.channel = 'etcd' AND n.version <= $2
-      ) e ON true ORDER BY e.revision, e.number
-      """, [.integer(revision), .integer(end)])
-    var events: [EtcdEvent] = []
-    for row in rows.rows.indices {
-      guard let revision = rows.integer(row, 1), let key = rows.bytes(row, 2) else { continue }
-      let pair = EtcdPair(
-        key: key, value: rows.bytes(row, 3) ?? [], created: rows.integer(row, 4) ?? 0, modified: revision,
-        version: rows.integer(row, 5) ?? 0, lease: rows.integer(row, 6) ?? 0)
-      // It may be gone already: then it is left out, as etcd does after a compaction.
-      let before =
-        withPrevious ? try? await EtcdKeys(self).read(EtcdRange(key: key), at: revision - 1).pairs.first : nil
-      events.append(EtcdEvent(pair, isDeletion: rows.bytes(row, 3) == nil, before: before))
+  /// Everything that happened after a revision, and the version at which it was read.
+  func events(after revision: Int64, withPrevious: Bool) async throws(WireReport) -> (
+    events: [EtcdEvent], revision: Int64
+  ) {
+    let rows = try await run(Self.allEvents, [.integer(revision)])
+    return (try await events(rows, withPrevious: withPrevious), rows.integer(0, 0) ?? revision)
+  }
+
+  private static let commits = "SELECT version, payload FROM synod_notifications($1) WHERE channel = 'etcd'"
+  private static let allEvents = text(ofEvents: commits, where: "true")
+
+  private static func text(ofEvents commits: String, where condition: String) -> String {
+    """
+    SELECT v, e.* FROM synod_snapshot_version() v LEFT JOIN (
+      SELECT e.key, e.value, coalesce(e.created, n.version), n.version AS revision, e.version, e.lease, e.number
+      FROM (\(commits)) n, LATERAL (SELECT * FROM etcd.event WHERE transaction = n.payload::bigint OFFSET 0) e WHERE \(condition)
+    ) e ON true ORDER BY e.revision, e.number
+    """
+  }
+
+  private func events(_ rows: EtcdRows, withPrevious: Bool) async throws(WireReport) -> [EtcdEvent] {
+    let pairs = EtcdKeys.found(rows).pairs
+    var before = withPrevious ? try await states(before: pairs) : [:]
+    return pairs.enumerated().map { row, pair in
+      let isDeletion = rows.bytes(row, 2) == nil
+      guard withPrevious else { return EtcdEvent(pair, isDeletion: isDeletion) }
+      return EtcdEvent(pair, isDeletion: isDeletion, before: exchange(&before[pair.key], with: isDeletion ? nil : pair))
     }
-    return (events, rows.integer(0, 0) ?? revision)
+  }
+
+  /// What keys were before the first of their changes.
+  private func states(before changes: [EtcdPair]) async throws(WireReport) -> [[UInt8]: EtcdPair] {
+    var seen: Set<[UInt8]> = []
+    let firsts = changes.filter { seen.insert($0.key).inserted && $0.version != 1 }
+    guard let revision = firsts.first?.modified else { return [:] }
+    do throws(WireReport) {
+      let found = try await EtcdKeys(self).read(firsts.map(\.key), at: revision - 1)
+      return Dictionary(found.map { ($0.key, $0) }) { first, _ in first }
+    } catch {
+      // What is gone is left out, as etcd does after a compaction; and what the role may not read.
+      guard ["72000", "42501"].contains(error.sqlState) else { throw error }
+      return [:]
+    }
   }
 }

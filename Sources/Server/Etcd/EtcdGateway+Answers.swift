@@ -73,7 +73,8 @@ extension EtcdGateway {
     switch method.path {
     case "kv/range": return try await Self.range(asked, session)
     case "kv/put", "kv/deleterange", "kv/txn":
-      let done = try await session.transaction { keys in
+      let subject = method.path == "kv/txn" ? EtcdTurns.subject(of: asked) : asked.bytes("key")
+      let done = try await session.transaction(queue: subject.map { (turns, $0) }) { keys in
         if method.path == "kv/txn" { return try await keys.transact(asked) }
         return try await keys.operate(method.path == "kv/put" ? "put" : "delete", asked)
       }
@@ -165,10 +166,10 @@ extension EtcdGateway {
   ) async throws {
     let range = EtcdRange(prefix: asked.bytes("name") + [UInt8(ascii: "/")])
     var last: Int64 = 0
-    while !watcher.stream.isOver {
+    func look() async throws -> Int64 {
       parts.node.refresh()
       let (pairs, revision) = try await ask(login, parts, isRepeatable: true) { session in
-        try await EtcdKeys(session).read(range, order: "3, key", limit: 1)
+        try await EtcdKeys(session).read(EtcdReading(oldestOf: range))
       }
       if let leader = pairs.first, leader.modified != last {
         last = leader.modified
@@ -176,7 +177,11 @@ extension EtcdGateway {
         watcher.tell(EtcdMessage(.leaderResponse, [("header", header), ("kv", leader.told(at: revision))]))
         await watcher.stream.ease()
       }
-      await parts.hub.wait(after: revision)
+      return revision
+    }
+    try await parts.hub.wait(for: [range], after: try await look()) {
+      _ = try await look()
+      return watcher.stream.isOver
     }
   }
 }

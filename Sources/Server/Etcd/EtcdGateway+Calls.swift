@@ -59,6 +59,8 @@ extension EtcdGateway: GRPCService {
       if let wish = asked.message("create_request") {
         while watches[nextID] != nil { nextID += 1 }
         let watch = try await begin(wish, otherwise: nextID, beside: watches, watcher, login, parts)
+        // Events of a cancelled watch may still be on their way.
+        if wish.integer("watch_id") == 0 { nextID += 1 }
         if let watch { watches[watch.id] = watch }
       } else if let id = asked.message("cancel_request")?.integer("watch_id") {
         guard let watch = watches.removeValue(forKey: id) else { continue }

@@ -32,6 +32,7 @@ package final class EtcdGateway: HTTPService {
   }
   private let parts = Mutex<Parts?>(nil)
   private let sessions = EtcdSessions()
+  let turns = EtcdTurns()
   let grants = EtcdBatches<EtcdLeaseWish, Int64?>()
   let renewals = EtcdBatches<Int64, (left: Int64, revision: Int64)>()
   private let hasSchema = Atomic(false)
@@ -79,8 +80,8 @@ package final class EtcdGateway: HTTPService {
     var isRegistered = false
     var took: UInt64 = 0
     while !Task.isCancelled {
-      // Of many leases it is not worth more than a twentieth of a processor.
-      try? await Task.sleep(for: .nanoseconds(max(500_000_000, 20 * took)))
+      // Searching many leases is worth a twentieth of a processor; but the search may have waited for a leader.
+      try? await Task.sleep(for: .nanoseconds(max(500_000_000, min(20 * took, 5_000_000_000))))
       round += 1
       guard !isRegistered || round % 10 == 0 || node.leads else { continue }
       // Whatever fails now is seen to in half a second.
@@ -95,8 +96,9 @@ package final class EtcdGateway: HTTPService {
         if !isRegistered { try await node.register(session) }
         isRegistered = true
         let start = clock.bootNanoseconds
-        do { try await session.endLeases() } catch { throw error as? WireReport ?? Self.unexpected(error) }
+        let expired = try await session.expiredLeases()
         took = clock.bootNanoseconds &- start
+        do { try await session.end(leases: expired) } catch { throw error as? WireReport ?? Self.unexpected(error) }
         if round % 120 == 0 { try await session.forgetEvents() }
       }
     }

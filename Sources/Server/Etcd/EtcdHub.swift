@@ -15,13 +15,19 @@ internal import Wire
 // `last` is the version up to which everything was handed on. It and the set of watches change under one lock, so that a watch
 // that joins misses nothing and gets nothing twice.
 
+/// Somebody within the gateway who waits for keys to change.
+private final class EtcdWaiter: Sendable {
+  let bell: AsyncStream<Void>.Continuation
+  init(_ bell: AsyncStream<Void>.Continuation) { self.bell = bell }
+}
+
 /// Hands on what happens.
 final class EtcdHub: Sendable {
   private struct State {
     /// 0 until the first look.
     var last: Int64 = 0
-    /// The newest version that was heard of.
-    var heard: Int64 = 0
+    /// Somebody wants `last` to pass commits that had no events.
+    var isAsked = false
     /// How many commits in a row, up to `last`, were puts of this node's clients.
     var echoCount = 0
     var watches = EtcdWatchTable()
@@ -29,7 +35,7 @@ final class EtcdHub: Sendable {
     var lastRest: UInt64 = 0
     /// For each watcher, how many groups of its watches read for themselves.
     var behind: [ObjectIdentifier: Int] = [:]
-    var waiters: [CheckedContinuation<Void, Never>] = []
+    var waiters = EtcdRangeTable<EtcdWaiter>()
     var task: Task<Void, Never>?
     var isOver = false
   }
@@ -62,14 +68,17 @@ final class EtcdHub: Sendable {
   private func join(_ watches: [EtcdWatch], at revision: Int64) -> Bool {
     state.withLock { state in
       guard !state.isOver, state.last <= revision else { return state.isOver }
-      if state.last == 0 {
-        state.last = revision
-        // Something may have happened since, when nobody wanted to hear it.
-        ring()
-      }
+      listen(after: revision, &state)
       for watch in watches where !watch.isOver { state.watches.add(watch) }
       return true
     }
+  }
+
+  private func listen(after revision: Int64, _ state: inout State) {
+    guard state.last == 0 else { return }
+    state.last = revision
+    // Something may have happened since, when nobody wanted to hear it.
+    ring()
   }
 
   func remove(_ watch: EtcdWatch) {
@@ -86,7 +95,7 @@ final class EtcdHub: Sendable {
     if watch.after >= now, join([watch], at: now) { return }
     var place = watch.after
     while true {
-      let piece = try await session.piece(after: place, withPrevious: watch.wantsPrevious)
+      let piece = try await session.piece(after: place, for: [watch])
       for news in EtcdNews.of(piece.events, node) where !watch.take(news) {
         return state.withLock { fallBehind([watch], of: watch.watcher, after: watch.after, &$0) }
       }
@@ -95,30 +104,38 @@ final class EtcdHub: Sendable {
     }
   }
 
-  /// Returns when something has happened after a revision, or after a second.
-  func wait(after revision: Int64 = .max) async {
+  /// Asks `isOver` whenever keys of the ranges may have changed behind `revision`, and every second or so: SQL may change them
+  /// without an event. Also returns when its task is cancelled.
+  func wait(for ranges: [EtcdRange], after revision: Int64, until isOver: () async throws -> Bool) async throws {
     start()
-    await withCheckedContinuation { continuation in
-      let isDue = state.withLock { state in
-        let isDue = state.isOver || max(state.last, state.heard) > revision
-        if !isDue { state.waiters.append(continuation) }
-        return isDue
-      }
-      if isDue { continuation.resume() }
+    let (rings, bell) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let waiter = EtcdWaiter(bell)
+    state.withLock { state in
+      listen(after: revision, &state)
+      for range in ranges { state.waiters.add(waiter, for: range) }
+      if state.last > revision || state.isOver { bell.yield() }
+    }
+    defer { state.withLock { for range in ranges { $0.waiters.remove(waiter, for: range) } } }
+    for await _ in rings {
+      guard !state.withLock({ $0.isOver }) else { throw EtcdError(code: 14, message: "etcdserver: server stopped") }
+      if try await isOver() { return }
     }
   }
 
   /// Calls `body` with a revision up to which all watches of `watcher` have heard everything, when it is at least `revision`.
   func settle(_ watcher: EtcdWatcher, at revision: Int64, _ body: (Int64) -> Void) async {
+    var pause = 1
     while !Task.isCancelled {
       let isSettled = state.withLock { state in
         let isSettled =
           state.behind[watcher.id] == nil && (state.last >= revision || state.watches.all.isEmpty)
-        if isSettled { body(max(state.last, revision)) }
+        if isSettled { body(max(state.last, revision)) } else { state.isAsked = true }
         return isSettled || state.isOver
       }
       if isSettled { return }
-      await wait()
+      ring()
+      try? await Task.sleep(for: .milliseconds(pause))
+      pause = min(2 * pause, 200)
     }
   }
 
@@ -130,13 +147,11 @@ final class EtcdHub: Sendable {
   }
 
   func stop() {
-    let waiters = state.withLock { state in
-      state.isOver = true
+    state.withLock { state in
+      (state.isOver, state.watches) = (true, EtcdWatchTable())
       state.task?.cancel()
-      defer { (state.waiters, state.watches) = ([], EtcdWatchTable()) }
-      return state.waiters
     }
-    for waiter in waiters { waiter.resume() }
+    wakeWaiters()
   }
 
   /// Runs `put`, which is this transaction, and returns its version.
@@ -186,6 +201,7 @@ final class EtcdHub: Sendable {
     let clock = Task(executorPreference: executor) {
       while !Task.isCancelled {
         teller.yield()
+        self.wakeWaiters()
         try await Task.sleep(for: .seconds(1))
       }
     }
@@ -196,7 +212,6 @@ final class EtcdHub: Sendable {
       node.refresh()
       if !handOnEchoes(said) { try await handOn(session) }
       listener.isPatient.store(state.withLock { $0.echoCount >= Self.trustedEchoCount }, ordering: .relaxed)
-      wakeWaiters()
     }
   }
 
@@ -204,9 +219,8 @@ final class EtcdHub: Sendable {
   private func handOnEchoes(_ said: [SQLNotification]) -> Bool {
     state.withLock { state in
       // Nobody wants to hear what happens: the next watch says from where on.
-      if state.watches.all.isEmpty, state.behind.isEmpty { state.last = 0 }
+      if state.watches.all.isEmpty, state.behind.isEmpty, state.waiters.isEmpty { state.last = 0 }
       guard let database else { return false }
-      if let newest = said.last { state.heard = Int64(newest.version.rawValue) }
       let isWanted = state.last > 0 && state.watches.countWithPrevious == 0
       wantsEchoes.store(isWanted, ordering: .relaxed)
       let (events, mustRead) = echoes.withLock { echoes -> ([EtcdEvent], Bool) in
@@ -221,17 +235,12 @@ final class EtcdHub: Sendable {
         tell(events, through: revision, &state)
       }
       // Now and then all the same: a writer may wait long for its answer.
-      return !mustRead && LinuxClock().bootNanoseconds &- state.lastRest < Self.restNanoseconds
+      return !exchange(&state.isAsked, with: false) && !mustRead
+        && LinuxClock().bootNanoseconds &- state.lastRest < Self.restNanoseconds
     }
   }
 
-  private func wakeWaiters() {
-    let waiters = state.withLock { state in
-      defer { state.waiters = [] }
-      return state.waiters
-    }
-    for waiter in waiters { waiter.resume() }
-  }
+  private func wakeWaiters() { for waiter in state.withLock({ $0.waiters.all }) { waiter.bell.yield() } }
 
   private func handOn(_ session: EtcdSession) async throws(WireReport) {
     let (last, wantsPrevious) = state.withLock { ($0.last, $0.watches.countWithPrevious > 0) }
@@ -270,6 +279,7 @@ final class EtcdHub: Sendable {
         fallBehind(state.watches.removeAll(of: watcher), of: watcher, after: news.revisions.lowerBound - 1, &state)
       }
     }
+    state.waiters.forEach(near: events[...]) { $0.bell.yield() }
     state.last = revision
   }
 
@@ -291,7 +301,6 @@ final class EtcdHub: Sendable {
         }
       }
       self.state.withLock { state in state.behind[id] = state.behind[id].flatMap { $0 > 1 ? $0 - 1 : nil } }
-      self.wakeWaiters()
     }
   }
 
@@ -304,7 +313,7 @@ final class EtcdHub: Sendable {
     for watch in watches { table.add(watch) }
     let piece: EtcdSession.Piece
     do throws(WireReport) {
-      piece = try await makeSession {}.piece(after: revision, withPrevious: table.countWithPrevious > 0)
+      piece = try await makeSession {}.piece(after: revision, for: watches)
     } catch {
       guard error.sqlState == "72000" else { throw error }
       let now = try await EtcdKeys(try makeSession {}).revision()

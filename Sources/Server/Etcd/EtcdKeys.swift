@@ -62,6 +62,12 @@ struct EtcdRange: Sendable {
     self.end = end.isEmpty ? nil : end
   }
 
+  /// The least that has them all.
+  init(around ranges: [EtcdRange]) {
+    first = ranges.map(\.first).min { $0.lexicographicallyPrecedes($1) } ?? []
+    end = ranges.contains { $0.end == nil } ? nil : ranges.compactMap(\.end).max { $0.lexicographicallyPrecedes($1) }
+  }
+
   /// Nil: there may be several.
   var onlyKey: [UInt8]? { end == first + [0] ? first : nil }
 
@@ -71,10 +77,11 @@ struct EtcdRange: Sendable {
 
   /// The condition with the numbers of its parameters, from `number` on.
   func condition(_ number: Int = 1) -> String {
-    end == nil ? "key >= $\(number)" : "key >= $\(number) AND key < $\(number + 1)"
+    onlyKey != nil
+      ? "key = $\(number)" : end == nil ? "key >= $\(number)" : "key >= $\(number) AND key < $\(number + 1)"
   }
 
-  var parameters: [EtcdValue] { [.bytes(first)] + (end.map { [.bytes($0)] } ?? []) }
+  var parameters: [EtcdValue] { [.bytes(first)] + (end.flatMap { onlyKey == nil ? [.bytes($0)] : nil } ?? []) }
 }
 
 /// The operations on keys, within a session's transaction or as one of their own.
@@ -121,8 +128,6 @@ struct EtcdKeys {
 
   // MARK: Reading
 
-  private static let columns = "key, value, coalesce(created, synod_version), synod_version, version, lease"
-
   private static func pair(_ rows: EtcdRows, _ row: Int, from column: Int = 0) -> EtcdPair? {
     guard let key = rows.bytes(row, column) else { return nil }
     return EtcdPair(
@@ -132,60 +137,33 @@ struct EtcdKeys {
   }
 
   /// The keys of a range, and the version at which they are so.
-  ///
-  /// - Parameters:
-  ///   - revision: an earlier version; 0: now.
-  ///   - limit: how many are wanted; 0: all.
-  func read(
-    _ range: EtcdRange, at revision: Int64 = 0, order: String = "key", limit: Int64 = 0
-  ) async throws(WireReport) -> (pairs: [EtcdPair], revision: Int64) {
-    if revision > 0 {
-      let now = try await self.revision()
-      let pairs = try await asOf(revision) { () async throws(WireReport) in
-        try await self.read(range, order: order, limit: limit).pairs
-      }
-      return (pairs, now)
-    }
-    return Self.found(try await session.run([Self.reading(range, order: order, limit: limit)])[0])
+  func read(_ reading: EtcdReading) async throws(WireReport) -> (pairs: [EtcdPair], revision: Int64) {
+    Self.found(try await session.run([reading.statement])[0])
   }
 
-  /// The statement that reads a range, and the version at which it is so.
-  static func reading(_ range: EtcdRange, order: String = "key", limit: Int64 = 0) -> EtcdStatement {
-    let bound = limit > 0 ? " LIMIT \(limit)" : ""
-    // One row at least: the version is told though there be no key.
-    return EtcdStatement(
-      """
-      SELECT v, k.* FROM synod_snapshot_version() v LEFT JOIN \
-      (SELECT \(columns) FROM etcd.kv WHERE \(range.condition()) ORDER BY \(order)\(bound)) k ON true
-      """, range.parameters)
+  func read(_ range: EtcdRange) async throws(WireReport) -> (pairs: [EtcdPair], revision: Int64) {
+    try await read(EtcdReading(range))
   }
 
-  /// What such a statement has given.
+  func read(_ keys: [[UInt8]], at revision: Int64) async throws(WireReport) -> [EtcdPair] {
+    try await rows(EtcdReading(keys), at: revision).map { Self.found($0).pairs } ?? []
+  }
+
+  /// What the statement of a reading has given.
   static func found(_ rows: EtcdRows) -> (pairs: [EtcdPair], revision: Int64) {
     (rows.rows.indices.compactMap { pair(rows, $0, from: 1) }, rows.integer(0, 0) ?? 0)
   }
 
-  /// How many keys a range has.
-  func count(_ range: EtcdRange, at revision: Int64 = 0) async throws(WireReport) -> Int64 {
-    if revision > 0 {
-      return try await asOf(revision) { () async throws(WireReport) in try await self.count(range) }
-    }
-    return try await session.run("SELECT count(*) FROM etcd.kv WHERE \(range.condition())", range.parameters)
-      .integer(0, 0) ?? 0
-  }
-
-  /// Runs `body`, which reads, in a transaction of its own that shows an earlier version. Not within another one.
-  private func asOf<R: Sendable>(
-    _ revision: Int64, _ body: () async throws(WireReport) -> R
-  ) async throws(WireReport) -> R {
-    try await session.run("BEGIN AS OF VERSION \(revision)")
+  /// In a transaction of its own that shows an earlier version, not within another one. Nil: there were no tables yet.
+  func rows(_ reading: EtcdReading, at revision: Int64) async throws(WireReport) -> EtcdRows? {
     do throws(WireReport) {
-      let result = try await body()
-      try await session.run("COMMIT")
-      return result
+      return try await session.run([
+        EtcdStatement("BEGIN AS OF VERSION \(revision)"), reading.statement, EtcdStatement("COMMIT"),
+      ])[1]
     } catch {
       try await session.run("ROLLBACK")
-      throw error
+      guard error.sqlState == "42P01" else { throw error }
+      return nil
     }
   }
 

@@ -123,10 +123,13 @@ extension EtcdKeys {
   private func timeToLive(_ id: Int64, withKeys: Bool) async throws -> [(String, EtcdMessage.Value?)] {
     let rows = try await session.run(
       """
-      SELECT l.ttl, floor(s.remaining_seconds)::bigint FROM etcd.lease l JOIN synod_leases s ON s.name = 'etcd/' || l.place::text
-      WHERE l.id = $1 AND s.remaining_seconds > 0
+      SELECT ttl, (
+        SELECT floor(remaining_seconds)::bigint FROM synod_leases WHERE name = 'etcd/' || place::text AND remaining_seconds > 0)
+      FROM etcd.lease WHERE id = $1
       """, [.integer(id)])
-    guard !rows.rows.isEmpty else { return [("ID", .integer(id)), ("TTL", .integer(-1))] }
+    guard !rows.rows.isEmpty, let left = rows.integer(0, 1) else {
+      return [("ID", .integer(id)), ("TTL", .integer(-1))]
+    }
     var keys: [EtcdMessage.Value] = []
     if withKeys {
       let held = try await session.run(
@@ -134,7 +137,7 @@ extension EtcdKeys {
       keys = held.rows.indices.compactMap { held.bytes($0, 0) }.map { .bytes($0) }
     }
     return [
-      ("ID", .integer(id)), ("TTL", .integer(rows.integer(0, 1) ?? 0)),
+      ("ID", .integer(id)), ("TTL", .integer(left)),
       ("grantedTTL", .integer(rows.integer(0, 0) ?? 0)), ("keys", .list(keys)),
     ]
   }
@@ -166,13 +169,16 @@ extension EtcdSession {
   /// So many leases end with one commit.
   private static var batchSize: Int { 50 }
 
-  /// Ends the leases whose time is up.
-  func endLeases() async throws {
-    let ended = try await run(
+  /// The numbers and places of the leases whose time is up.
+  func expiredLeases() async throws(WireReport) -> EtcdRows {
+    try await run(
       """
       SELECT id, place FROM etcd.lease l WHERE NOT EXISTS (
         SELECT FROM synod_leases s WHERE s.name = 'etcd/' || l.place::text AND s.remaining_seconds > 0)
       """)
+  }
+
+  func end(leases ended: EtcdRows) async throws {
     for start in stride(from: 0, to: ended.rows.count, by: Self.batchSize) {
       _ = try await transaction(isSerializable: false) { keys in
         for row in start..<min(start + Self.batchSize, ended.rows.count) {

@@ -16,36 +16,56 @@ extension EtcdGateway {
     let key = prefix + Array(String(lease, radix: 16).utf8)
     // Of an election, what the candidate says of itself.
     let value = path == "election/campaign" ? request.bytes("value") : []
-    let first = EtcdKeys.reading(EtcdRange(prefix: prefix), order: "3, key", limit: 1)
+    let first = EtcdReading(oldestOf: EtcdRange(prefix: prefix)).statement
     // Who asks again under the same lease keeps its place. Who was before can only be read behind the commit.
-    var done = try await ask(login, parts, isRepeatable: true) { session in
+    let done = try await ask(login, parts, isRepeatable: true) { session in
       var keys = EtcdKeys(session)
       return try await session.run([keys.putting(key, value, heldBy: lease), first])
     }
     guard !done[0].rows.isEmpty else { throw EtcdError.leaseNotFound }
-    while true {
-      let (pairs, revision) = EtcdKeys.found(done[1])
-      if let own = pairs.first, own.key == key {
-        guard path == "election/campaign" else { return ([("key", .bytes(key))], revision) }
-        let leader = EtcdMessage(
-          .leaderKey,
-          [("name", .bytes(name)), ("key", .bytes(key)), ("rev", .integer(own.created)), ("lease", .integer(lease))])
-        return ([("leader", .message(leader))], revision)
-      }
-      await parts.hub.wait(after: revision)
-      if Task.isCancelled {
-        // Nobody waits for the answer any more, and the next in the queue need not wait for the lease to end.
-        _ = try await ask(login, parts, isRepeatable: true) { session in
-          var keys = EtcdKeys(session)
-          return try await keys.delete(where: "key = $1", [.bytes(key)], isOne: true).count
-        }
-        throw EtcdError(code: 1, message: "etcdserver: the client has gone")
-      }
-      done = try await ask(login, parts, isRepeatable: true) { session in
-        try await session.run([EtcdKeys.reading(EtcdRange(key: key)), first])
-      }
-      guard !EtcdKeys.found(done[0]).pairs.isEmpty else { throw EtcdError.leaseNotFound }
+    var created = done[0].integer(0, 0) ?? done[0].version ?? 0
+    var (oldest, revision) = EtcdKeys.found(done[1])
+    if let own = oldest.first, own.key == key {
+      created = own.created
+    } else {
+      revision = try await awaitTurn(of: key, &created, below: prefix, login, parts)
     }
+    guard path == "election/campaign" else { return ([("key", .bytes(key))], revision) }
+    let leader = EtcdMessage(
+      .leaderKey,
+      [("name", .bytes(name)), ("key", .bytes(key)), ("rev", .integer(created)), ("lease", .integer(lease))])
+    return ([("leader", .message(leader))], revision)
+  }
+
+  /// Returns a revision at which no key is before this one. Each waits for the one just before it, so that one is woken at a time.
+  private func awaitTurn(
+    of key: [UInt8], _ created: inout Int64, below prefix: [UInt8], _ login: ConsoleLogins.Login, _ parts: Parts
+  ) async throws -> Int64 {
+    func read(_ reading: EtcdReading) async throws -> (pairs: [EtcdPair], revision: Int64) {
+      try await ask(login, parts, isRepeatable: true) { try await EtcdKeys($0).read(reading) }
+    }
+    while !Task.isCancelled {
+      var last = EtcdReading(EtcdRange(prefix: prefix))
+      (last.order, last.limit, last.hasValues) = ("3 DESC, key DESC", 2, false)
+      last.require("(\(EtcdReading.created), key) <=", .integer(created), .bytes(key))
+      let (pairs, revision) = try await read(last)
+      guard pairs.first?.key == key else {
+        // It may have been given up, and asked for again under the same lease.
+        guard let own = try await read(EtcdReading([key])).pairs.first else { throw EtcdError.leaseNotFound }
+        created = own.created
+        continue
+      }
+      if pairs.count == 1 { return revision }
+      try await parts.hub.wait(for: pairs.map { EtcdRange(key: $0.key) }, after: revision) {
+        try await read(EtcdReading(pairs.map(\.key))).pairs.map(\.created).sorted() != pairs.map(\.created).sorted()
+      }
+    }
+    // Nobody waits for the answer any more, and the next in the queue need not wait for the lease to end.
+    _ = try await ask(login, parts, isRepeatable: true) { session in
+      var keys = EtcdKeys(session)
+      return try await keys.delete(where: "key = $1", [.bytes(key)], isOne: true).count
+    }
+    throw EtcdError(code: 1, message: "etcdserver: the client has gone")
   }
 
   /// Answers the other requests of the Lock and the Election service.
@@ -53,7 +73,7 @@ extension EtcdGateway {
     switch path {
     case "election/leader":
       let prefix = request.bytes("name") + [UInt8(ascii: "/")]
-      let (pairs, revision) = try await EtcdKeys(session).read(EtcdRange(prefix: prefix), order: "3, key", limit: 1)
+      let (pairs, revision) = try await EtcdKeys(session).read(EtcdReading(oldestOf: EtcdRange(prefix: prefix)))
       guard let leader = pairs.first else { throw EtcdError(code: 5, message: "election: no leader") }
       return ([("kv", leader.told(at: revision))], revision)
     case "lock/unlock":

@@ -8,12 +8,16 @@ typealias EtcdAnswer = @Sendable (_ revision: Int64) -> [(String, EtcdMessage.Va
 extension EtcdKeys {
   private static let greatestKeySizeBytes = 64 << 10
   private static let greatestOperationCount = 128
+  private static let filters = [
+    ("min_mod_revision", EtcdReading.modified + " >="), ("max_mod_revision", EtcdReading.modified + " <="),
+    ("min_create_revision", EtcdReading.created + " >="), ("max_create_revision", EtcdReading.created + " <="),
+  ]
 
   /// Runs one operation in the open transaction.
   mutating func operate(_ name: String, _ request: EtcdMessage) async throws -> EtcdAnswer {
     switch name {
     case "range":
-      guard request.integer("revision") == 0 else {
+      guard request.integer("revision") <= 0 else {
         throw EtcdError.invalid("a transaction reads its own moment: ask for an earlier revision outside of it")
       }
       return try await range(request).answer
@@ -24,56 +28,45 @@ extension EtcdKeys {
 
   /// A request_range with all that can be asked of it.
   func range(_ request: EtcdMessage) async throws -> (answer: EtcdAnswer, revision: Int64) {
-    let range = try EtcdRange(request)
-    let (limit, revision) = (request.integer("limit"), request.integer("revision"))
-    guard limit >= 0, revision >= 0 else { throw EtcdError.invalid("limit and revision are not negative") }
-    if revision > 0 { try await check(revision: revision) }
-    if request.bool("count_only") {
-      let count = try await count(range, at: revision)
-      let now = try await self.revision()
-      return ({ _ in [("count", .integer(count))] }, now)
-    }
+    var reading = EtcdReading(try EtcdRange(request))
+    let (limit, revision) = (min(request.integer("limit"), 1 << 40), request.integer("revision"))
     let columns = ["KEY": "key", "VERSION": "version", "CREATE": "3", "MOD": "4", "VALUE": "value"]
     let column = columns[request.choice("sort_target")] ?? "key"
-    let isDescending = request.choice("sort_order") == "DESCEND"
-    let sorted = column + (isDescending ? " DESC" : "") + (column == "key" ? "" : ", key")
-    let bounds = ["min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision"].map {
-      request.integer($0)
+    reading.order =
+      column + (request.choice("sort_order") == "DESCEND" ? " DESC" : "") + (column == "key" ? "" : ", key")
+    reading.limit = request.bool("count_only") ? 0 : limit > 0 ? limit + 1 : nil
+    (reading.hasValues, reading.isCounted) = (!request.bool("keys_only"), reading.limit != nil)
+    for (name, comparison) in Self.filters where request.integer(name) != 0 {
+      reading.require(comparison, .integer(request.integer(name)))
+      reading.isCounted = true
     }
-    // The limit is for those that are left.
-    let isFiltered = bounds.contains { $0 != 0 }
-    var (pairs, now) = try await read(
-      range, at: revision, order: sorted, limit: limit > 0 && !isFiltered ? limit + 1 : 0)
-    var count = Int64(pairs.count)
-    if isFiltered {
-      pairs = pairs.filter { pair in
-        // What the open transaction has written is newer than everything else.
-        let (modified, created) = (pair.modified == 0 ? .max : pair.modified, pair.created == 0 ? .max : pair.created)
-        return modified >= bounds[0] && (bounds[1] == 0 || modified <= bounds[1]) && created >= bounds[2]
-          && (bounds[3] == 0 || created <= bounds[3])
-      }
+    let newest = revision > 0 ? try await check(revision: revision) : nil
+    guard
+      let rows = revision > 0 ? try await rows(reading, at: revision) : try await session.run([reading.statement])[0]
+    else {
+      return ({ _ in [] }, newest ?? 0)
     }
+    let (pairs, read) = Self.found(rows)
     let hasMore = limit > 0 && pairs.count > limit
-    if hasMore {
-      pairs.removeSubrange(Int(limit)...)
-      if !isFiltered { count = try await self.count(range, at: revision) }
-    }
-    if request.bool("keys_only") { for place in pairs.indices { pairs[place].value = [] } }
-    let (found, total) = (pairs, count)
+    let (found, total) = (
+      pairs.dropLast(hasMore ? 1 : 0), reading.isCounted ? rows.integer(0, 7) ?? 0 : Int64(pairs.count)
+    )
     return (
       { committed in
         [
           ("kvs", .list(found.map { $0.told(at: committed) })), ("more", .bool(hasMore)), ("count", .integer(total)),
         ]
-      }, now
+      }, newest ?? read
     )
   }
 
+  /// - Returns: the newest revision.
   /// - Throws: where nobody can tell what was so at `revision`.
-  private func check(revision: Int64) async throws {
+  private func check(revision: Int64) async throws -> Int64 {
     let rows = try await session.run("SELECT synod_snapshot_version(), (SELECT revision FROM etcd.compaction)")
     guard revision <= rows.integer(0, 0) ?? 0 else { throw EtcdError.futureRevision }
     guard revision >= rows.integer(0, 1) ?? 0 else { throw EtcdError.compacted }
+    return rows.integer(0, 0) ?? 0
   }
 
   /// Has nothing before `revision` told any more. The space is given back by the database itself.
@@ -132,7 +125,7 @@ extension EtcdKeys {
   private typealias Part = (name: String, type: EtcdMessageType, answer: EtcdAnswer)
 
   /// The operations of a branch. No key may be written twice: the order would not matter to etcd, either.
-  private mutating func run(_ operations: [EtcdMessage], _ depth: Int) async throws -> [Part] {
+  private mutating func run(_ operations: [EtcdMessage], _ outcomes: inout ArraySlice<Bool>) async throws -> [Part] {
     guard operations.count <= Self.greatestOperationCount else {
       throw EtcdError.invalid("too many operations in txn request")
     }
@@ -149,8 +142,7 @@ extension EtcdKeys {
       } else if let request = operation.message("request_delete_range") {
         answers.append(("response_delete_range", .deleteResponse, try await operate("delete", request)))
       } else if let request = operation.message("request_txn") {
-        guard depth < 8 else { throw EtcdError.invalid("transactions are nested too deep") }
-        answers.append(("response_txn", .transactionResponse, try await transact(request, depth + 1)))
+        answers.append(("response_txn", .transactionResponse, try await transact(request, &outcomes)))
       } else {
         throw EtcdError.invalid("an operation is none of request_range, request_put, request_delete_range, request_txn")
       }
@@ -159,11 +151,30 @@ extension EtcdKeys {
   }
 
   /// Compares, and runs one of the branches, in the open transaction.
-  mutating func transact(_ request: EtcdMessage, _ depth: Int = 0) async throws -> EtcdAnswer {
-    var succeeded = true
-    for comparison in request.messages("compare") where succeeded { succeeded = try await holds(comparison) }
-    let answers = try await run(request.messages(succeeded ? "success" : "failure"), depth)
-    return { [succeeded] revision in
+  mutating func transact(_ request: EtcdMessage) async throws -> EtcdAnswer {
+    var outcomes = try await outcomes(of: request, depth: 0)[...]
+    return try await transact(request, &outcomes)
+  }
+
+  /// Of its comparisons, then those of the transactions within: all are made before anything is written.
+  private func outcomes(of request: EtcdMessage, depth: Int) async throws -> [Bool] {
+    guard depth <= 8 else { throw EtcdError.invalid("transactions are nested too deep") }
+    var all = [true]
+    for comparison in request.messages("compare") where all[0] { all[0] = try await holds(comparison) }
+    for operation in request.messages(all[0] ? "success" : "failure").prefix(Self.greatestOperationCount) {
+      guard let inner = operation.message("request_txn"),
+        !["request_range", "request_put", "request_delete_range"].contains(where: operation.has)
+      else { continue }
+      all += try await outcomes(of: inner, depth: depth + 1)
+    }
+    return all
+  }
+
+  private mutating func transact(_ request: EtcdMessage, _ outcomes: inout ArraySlice<Bool>) async throws -> EtcdAnswer
+  {
+    let succeeded = outcomes.popFirst() ?? false
+    let answers = try await run(request.messages(succeeded ? "success" : "failure"), &outcomes)
+    return { revision in
       let header = EtcdMessage(.header, [("revision", .integer(revision))])
       let responses = answers.map { name, type, answer in
         let response = EtcdMessage(type, [("header", .message(header))] + answer(revision))
@@ -214,9 +225,19 @@ extension EtcdSession {
   /// Runs `body` in a transaction, again where others came between. Returns its answer and the revision: that of the commit, or of
   /// what was read.
   func transaction(
-    isSerializable: Bool = true, _ body: (inout EtcdKeys) async throws -> EtcdAnswer
+    isSerializable: Bool = true, queue: (turns: EtcdTurns, subject: [UInt8])? = nil,
+    _ body: (inout EtcdKeys) async throws -> EtcdAnswer
   ) async throws -> (answer: EtcdAnswer, revision: Int64) {
+    var hasTurn = false
+    defer { if hasTurn, let queue { queue.turns.end(queue.subject) } }
     for attempt in 1... {
+      if !hasTurn, let queue, attempt > 1 || queue.turns.isContended(queue.subject) {
+        await queue.turns.begin(queue.subject)
+        hasTurn = true
+        try Task.checkCancellation()
+      } else if attempt > 1 {
+        try await Task.sleep(for: .microseconds(Int.random(in: 0...1000 * min(attempt, 20))))
+      }
       do {
         var keys = EtcdKeys(self)
         begin("BEGIN ISOLATION LEVEL \(isSerializable ? "SERIALIZABLE" : "READ COMMITTED")")
@@ -229,7 +250,6 @@ extension EtcdSession {
         else {
           throw error
         }
-        try await Task.sleep(for: .milliseconds(min(attempt, 20)))
       }
     }
     preconditionFailure("the last attempt has thrown")

@@ -7,6 +7,8 @@ enum EtcdValue: Sendable {
   case bytes([UInt8])
   case integer(Int64)
   case text(String)
+  /// `bytea[]`.
+  case keys([[UInt8]])
 
   /// Numbers, for a parameter that is cast to `bigint[]`.
   static func array(_ numbers: [Int64]) -> Self { .text("{" + numbers.map(String.init).joined(separator: ",") + "}") }
@@ -16,6 +18,7 @@ enum EtcdValue: Sendable {
     case .bytes: 17
     case .integer: 20
     case .text: 25
+    case .keys: 1001
     }
   }
 
@@ -24,8 +27,12 @@ enum EtcdValue: Sendable {
     case .bytes(let bytes): bytes
     case .text(let text): Array(text.utf8)
     case .integer(let value): unsafe withUnsafeBytes(of: value.bigEndian) { unsafe Array($0) }
+    // One dimension, no nulls, the elements' type, their number, the first subscript.
+    case .keys(let keys): [1, 0, 17, keys.count, 1].flatMap(Self.word) + keys.flatMap { Self.word($0.count) + $0 }
     }
   }
+
+  private static func word(_ number: Int) -> [UInt8] { [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> $0) } }
 }
 
 struct EtcdStatement: Sendable {

@@ -1,7 +1,7 @@
 /// Watches by what they watch: an event is shown to those of its key, and to those of ranges.
 struct EtcdWatchTable {
   private(set) var all: [ObjectIdentifier: EtcdWatch] = [:]
-  private var ofRanges: [ObjectIdentifier: EtcdWatch] = [:]
+  private var ofRanges = EtcdRangeTable<EtcdWatch>()
   private var ofKeys: [[UInt8]: [ObjectIdentifier: EtcdWatch]] = [:]
   private(set) var countWithPrevious = 0
 
@@ -9,14 +9,18 @@ struct EtcdWatchTable {
     let id = ObjectIdentifier(watch)
     guard all.updateValue(watch, forKey: id) == nil else { return }
     if watch.wantsPrevious { countWithPrevious += 1 }
-    if let key = watch.range.onlyKey { ofKeys[key, default: [:]][id] = watch } else { ofRanges[id] = watch }
+    if let key = watch.range.onlyKey {
+      ofKeys[key, default: [:]][id] = watch
+    } else {
+      ofRanges.add(watch, for: watch.range)
+    }
   }
 
   mutating func remove(_ watch: EtcdWatch) {
     let id = ObjectIdentifier(watch)
     guard all.removeValue(forKey: id) != nil else { return }
     if watch.wantsPrevious { countWithPrevious -= 1 }
-    guard let key = watch.range.onlyKey else { return ofRanges[id] = nil }
+    guard let key = watch.range.onlyKey else { return ofRanges.remove(watch, for: watch.range) }
     ofKeys[key]?[id] = nil
     if ofKeys[key]?.isEmpty == true { ofKeys[key] = nil }
   }
@@ -30,7 +34,7 @@ struct EtcdWatchTable {
   /// Tells the news, and returns those who are congested: not all of their watches have heard it.
   func take(_ news: EtcdNews) -> [EtcdWatcher] {
     var congested: [ObjectIdentifier: EtcdWatcher] = [:]
-    for watch in ofRanges.values where !watch.take(news) { congested[watch.watcher.id] = watch.watcher }
+    ofRanges.forEach(near: news.events) { if !$0.take(news) { congested[$0.watcher.id] = $0.watcher } }
     for (key, part) in ofKeys.isEmpty ? [:] : news.byKey {
       guard let watches = ofKeys[key]?.values else { continue }
       for watch in watches where !watch.take(part, isInRange: true) { congested[watch.watcher.id] = watch.watcher }
