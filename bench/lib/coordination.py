@@ -10,16 +10,17 @@ SYSTEMS = ["synod", "etcd"]
 def coordination(options):
     small = options.small
     cases = []
-    for clients in (1, 32):
-        cases.append(Case(
-            "coordination", "Lock and unlock, served", counted(clients, "client"), clients, SYSTEMS,
-            lambda world, system, clients=clients: ask(world, system, "lock", clients, world.options.seconds),
-            "v3lockpb.Lock, each client a name of its own"))
-    for clients in (1, 32):
-        cases.append(Case(
-            "coordination", "From a put until a watch has told of it, served", counted(clients, "client"), clients, SYSTEMS,
-            lambda world, system, clients=clients: ask(world, system, "event", clients, world.options.seconds),
-            "a put, and the event on another connection: both ways and the commit"))
+    for what, title, counts, how in [
+        ("lock", "Lock and unlock, served", (1, 32), "v3lockpb.Lock, each client a name of its own"),
+        ("queue", "One lock in turn, served", (32,), "v3lockpb.Lock, one name for all"),
+        ("swap", "Compare and swap, served", (1, 32), "a Txn that compares a key's revision and writes it, each client a key of its own"),
+        ("event", "From a put until a watch has told of it, served", (1, 32),
+         "a put, and the event on another connection: both ways and the commit"),
+    ]:
+        for clients in counts:
+            cases.append(Case(
+                "coordination", title, counted(clients, "client"), clients, SYSTEMS,
+                lambda world, system, what=what, clients=clients: ask(world, system, what, clients, world.options.seconds), how))
     for watches in (1, 100) if small else (1, 100, 10_000):
         cases.append(Case(
             "coordination", "Events told by watches of one key, served", f"{watches:,} watch{'es' if watches > 1 else ''}", watches, SYSTEMS,

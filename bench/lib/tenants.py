@@ -16,6 +16,7 @@ INSERT INTO reading SELECT team, id % 300 FROM post;
 CREATE OR REPLACE FUNCTION me() RETURNS int STABLE LANGUAGE sql AS $$ SELECT (current_setting('app.claims')::jsonb ->> 'sub')::int $$;
 CREATE OR REPLACE FUNCTION is_me(int) RETURNS bool STABLE LANGUAGE sql AS $$ SELECT $1 = me() $$;
 CREATE OR REPLACE FUNCTION my_teams() RETURNS SETOF int STABLE SECURITY DEFINER LANGUAGE sql AS $$ SELECT team FROM author WHERE id = me() $$;
+CREATE OR REPLACE FUNCTION my_team() RETURNS int STABLE SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT team FROM author WHERE id = me()); END $$;
 CREATE POLICY own ON author USING (is_me(id));
 CREATE POLICY own ON post USING (author = (SELECT me()));
 CREATE POLICY shared ON post USING (team = ANY (ARRAY(SELECT my_teams())));

@@ -1,6 +1,8 @@
 // etcd's API by gRPC, as clients that coordinate use it: etcd itself, and whoever serves the same.
 //
 //   etcd_calls lock PORT CLIENTS SECONDS       lock and unlock a name of one's own
+//   etcd_calls queue PORT CLIENTS SECONDS      the same with one name for all
+//   etcd_calls swap PORT CLIENTS SECONDS       write a key of one's own if it has the revision that one knows
 //   etcd_calls event PORT CLIENTS SECONDS      put a key, until a watch on another connection has told of it
 //   etcd_calls watch PORT WATCHES SECONDS      so many watches of one key, which one client writes: events told
 //   etcd_calls grant PORT LEASES               grant so many leases, by 32 clients
@@ -247,7 +249,7 @@ static void say_watch(struct line *l, const char *key) {
 struct participant {
   struct line line, watch;
   char name[32];
-  uint64_t lease, *leases;
+  uint64_t lease, *leases, revision;
 };
 
 static struct participant *participate(struct client *c) {
@@ -263,6 +265,12 @@ static void *open_locker(struct client *c) {
   return p;
 }
 
+static void *open_queuer(struct client *c) {
+  struct participant *p = open_locker(c);
+  strcpy(p->name, "bench/all");
+  return p;
+}
+
 static void lock(struct client *c) {
   struct participant *p = c->state;
   uint8_t message[256];
@@ -272,6 +280,36 @@ static void lock(struct client *c) {
   uint64_t length;
   if (!find(p->line.message + 5, size, 2, &length, &key)) die("lock", "no key");
   ask(&p->line, "/v3lockpb.Lock/Unlock", message, put_bytes(message, 1, key, length));
+}
+
+/// Of the header of the last answer.
+static uint64_t revision(struct line *l) {
+  const uint8_t *header;
+  uint64_t length, found = 0;
+  if (find(l->message + 5, hear(l), 1, &length, &header)) find(header, length, 3, &found, NULL);
+  return found;
+}
+
+static void *open_swapper(struct client *c) {
+  struct participant *p = participate(c);
+  put(&p->line, p->name, "value");
+  p->revision = revision(&p->line);
+  return p;
+}
+
+static void swap(struct client *c) {
+  struct participant *p = c->state;
+  uint8_t part[128], operation[128], message[256];
+  size_t size = put_number(part, 2, 2);
+  size += put_bytes(part + size, 3, p->name, strlen(p->name));
+  size += put_number(part + size, 6, p->revision);
+  size_t all = put_bytes(message, 1, part, size);
+  size = put_bytes(part, 1, p->name, strlen(p->name));
+  size += put_bytes(part + size, 2, "value", 5);
+  all += put_bytes(message + all, 2, operation, put_bytes(operation, 2, part, size));
+  size = ask(&p->line, "/etcdserverpb.KV/Txn", message, all);
+  if (!find(p->line.message + 5, size, 2, NULL, NULL)) die("swap", "the comparison has failed");
+  p->revision = revision(&p->line);
 }
 
 static void *open_listener(struct client *c) {
@@ -358,12 +396,14 @@ static struct client *granted;
 static void *take_keeper(struct client *c) { return granted[c->index].state; }
 
 int main(int count, char **arguments) {
-  if (count < 4) die("etcd_calls", "lock|event|watch|grant|keep PORT COUNT [SECONDS]");
+  if (count < 4) die("etcd_calls", "lock|queue|swap|event|watch|grant|keep PORT COUNT [SECONDS]");
   const char *what = arguments[1];
   int amount = atoi(arguments[3]);
   double seconds = count > 4 ? atof(arguments[4]) : 1;
   port = atoi(arguments[2]);
   if (!strcmp(what, "lock")) run_clients(amount, seconds, open_locker, lock);
+  else if (!strcmp(what, "queue")) run_clients(amount, seconds, open_queuer, lock);
+  else if (!strcmp(what, "swap")) run_clients(amount, seconds, open_swapper, swap);
   else if (!strcmp(what, "event")) run_clients(amount, seconds, open_listener, tell);
   else if (!strcmp(what, "watch")) watch(amount, seconds);
   else {

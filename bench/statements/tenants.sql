@@ -52,3 +52,12 @@ WITH p AS (SELECT * FROM post) SELECT author, count(*) FROM p GROUP BY 1 ORDER B
 
 -- 15 one row of a locking subquery
 SELECT title FROM (SELECT * FROM post FOR UPDATE) p WHERE id = 5;
+
+-- 16 a stable function in a filter
+-- before: SET app.claims = '{"sub": 7}';
+SELECT count(*) FROM author WHERE team <> my_team();
+
+-- 17 a page with an optional filter
+-- before: PREPARE page (int, int) AS SELECT id FROM post WHERE id > $1 AND ($2 IS NULL OR author = $2) ORDER BY id LIMIT 20;
+-- after: DEALLOCATE page;
+EXECUTE page (0, 7);
