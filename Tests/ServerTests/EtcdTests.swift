@@ -227,6 +227,64 @@ import Testing
     #expect(now.events == ["-w/7 was w/7=x"] && half.events == ["-w/7"])
   }
 
+  @Test func aWatchFromFarBackHearsOfItsKeysAndWhatTheyWere() async throws {
+    let etcd = try Gateway()
+    let start = try await etcd.put("k", "0") + 1
+    // More than is read at a time.
+    for number in 1...1100 { _ = try await etcd.put(number % 350 == 0 ? "k" : "other", "\(number)") }
+    _ = try await etcd.ask("kv/deleterange", ["key": Gateway.base64("k")])
+    _ = try await etcd.put("k", "new")
+    for (key, end) in [("k", ""), ("k", "l"), ("a", "m")] {
+      let wish: [String: Any] = [
+        "key": Gateway.base64(key), "range_end": Gateway.base64(end), "start_revision": "\(start)", "prev_kv": true,
+      ]
+      let heard = try Heard(try await etcd.answer("/v3/watch", ["create_request": wish]))
+      #expect(try await etcd.until { heard.events.last?.hasPrefix("k=new") == true })
+      #expect(heard.events == ["k=350 was k=0", "k=700 was k=350", "k=1050 was k=700", "-k was k=1050", "k=new"])
+    }
+  }
+
+  @Test func rangesTakeAnyNumber() async throws {
+    let etcd = try Gateway()
+    _ = try await etcd.put("a", "1")
+    for more in [
+      ["limit": "\(Int64.max)"], ["limit": "\(Int64.min)"], ["revision": "-1"], ["max_mod_revision": "\(Int64.max)"],
+    ] {
+      #expect(try await etcd.get("a", more) == ["a=1"])
+    }
+    #expect(try await etcd.get("a", ["revision": "1"]) == [])
+    #expect(try await etcd.get("a", ["keys_only": true, "sort_target": "VALUE"]) == ["a="])
+  }
+
+  @Test func innerTransactionsCompareWhatWasBefore() async throws {
+    let etcd = try Gateway()
+    func put(_ key: String) -> [String: Any] { ["request_put": ["key": Gateway.base64(key)]] }
+    let inner: [String: Any] = [
+      "compare": [["key": Gateway.base64("a"), "target": "VERSION", "version": "0"]], "success": [put("b")],
+      "failure": [put("c")],
+    ]
+    _ = try await etcd.ask("kv/txn", ["success": [put("a"), ["request_txn": inner]]])
+    #expect(try await etcd.get("a", to: "z") == ["a=", "b="])
+  }
+
+  @Test func allWhoContendGetTheirTurn() async throws {
+    let etcd = try Gateway { $0.maximumConnections = 20 }
+    let counts = try await withThrowingTaskGroup(of: Int.self) { group in
+      for number in 0..<40 {
+        group.addTask {
+          let operations = [
+            ["request_put": ["key": Gateway.base64("m/\(number)")]],
+            ["request_range": ["key": Gateway.base64("m/"), "range_end": Gateway.base64("m0"), "limit": "1"]],
+          ]
+          let told = try await etcd.ask("kv/txn", ["success": operations])["responses"] as? [[String: [String: Any]]]
+          return Int(told?.last?["response_range"]?["count"] as? String ?? "") ?? 0
+        }
+      }
+      return try await group.reduce(into: []) { $0.append($1) }
+    }
+    #expect(counts.sorted() == Array(1...40))
+  }
+
   @Test func whatIsCompactedIsNotToldAnyMore() async throws {
     let etcd = try Gateway()
     let revisions = try await [etcd.put("a", "1"), etcd.put("a", "2"), etcd.put("a", "3")]

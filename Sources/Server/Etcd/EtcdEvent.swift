@@ -91,14 +91,19 @@ extension EtcdSession {
   private func states(before changes: [EtcdPair]) async throws(WireReport) -> [[UInt8]: EtcdPair] {
     var seen: Set<[UInt8]> = []
     let firsts = changes.filter { seen.insert($0.key).inserted && $0.version != 1 }
-    guard let revision = firsts.first?.modified else { return [:] }
-    do throws(WireReport) {
-      let found = try await EtcdKeys(self).read(firsts.map(\.key), at: revision - 1)
-      return Dictionary(found.map { ($0.key, $0) }) { first, _ in first }
-    } catch {
-      // What is gone is left out, as etcd does after a compaction; and what the role may not read.
-      guard ["72000", "42501"].contains(error.sqlState) else { throw error }
-      return [:]
+    // What is gone is left out, as etcd does after a compaction: the earliest that can be read is sought by halves.
+    var (open, tried, found) = (firsts.indices, 0, [EtcdPair]())
+    while !open.isEmpty {
+      do throws(WireReport) {
+        found = try await EtcdKeys(self).read(firsts[tried...].map(\.key), at: firsts[tried].modified - 1)
+        open = open.lowerBound..<tried
+      } catch {
+        if error.sqlState == "42501" { break }
+        guard error.sqlState == "72000" else { throw error }
+        open = tried + 1..<open.upperBound
+      }
+      tried = open.lowerBound + open.count / 2
     }
+    return Dictionary(found.map { ($0.key, $0) }) { first, _ in first }
   }
 }

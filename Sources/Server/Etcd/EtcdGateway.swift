@@ -32,6 +32,7 @@ package final class EtcdGateway: HTTPService {
   }
   private let parts = Mutex<Parts?>(nil)
   private let sessions = EtcdSessions()
+  /// Of transactions that have met each other: if all tried again together, one would win in each round.
   let turns = EtcdTurns()
   let grants = EtcdBatches<EtcdLeaseWish, Int64?>()
   let renewals = EtcdBatches<Int64, (left: Int64, revision: Int64)>()

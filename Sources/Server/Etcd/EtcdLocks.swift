@@ -28,7 +28,20 @@ extension EtcdGateway {
     if let own = oldest.first, own.key == key {
       created = own.created
     } else {
-      revision = try await awaitTurn(of: key, &created, below: prefix, login, parts)
+      let written: [EtcdValue] = [.bytes(key), .integer(created), .integer(done[0].integer(0, 1) ?? 0)]
+      do { revision = try await awaitTurn(of: key, &created, below: prefix, login, parts) } catch {
+        // The next in the queue need not wait for the lease to end. Who has asked again meanwhile has written the key again, and
+        // may hold the lock by it. This task may be cancelled, and would not wait for a leader.
+        Task(executorPreference: executor) {
+          try await self.ask(login, parts, isRepeatable: true) { session in
+            var keys = EtcdKeys(session)
+            return try await keys.delete(
+              where: "key = $1 AND \(EtcdReading.created) = $2 AND version = $3", written, isOne: true
+            ).count
+          }
+        }
+        throw error
+      }
     }
     guard path == "election/campaign" else { return ([("key", .bytes(key))], revision) }
     let leader = EtcdMessage(
@@ -59,11 +72,6 @@ extension EtcdGateway {
       try await parts.hub.wait(for: pairs.map { EtcdRange(key: $0.key) }, after: revision) {
         try await read(EtcdReading(pairs.map(\.key))).pairs.map(\.created).sorted() != pairs.map(\.created).sorted()
       }
-    }
-    // Nobody waits for the answer any more, and the next in the queue need not wait for the lease to end.
-    _ = try await ask(login, parts, isRepeatable: true) { session in
-      var keys = EtcdKeys(session)
-      return try await keys.delete(where: "key = $1", [.bytes(key)], isOne: true).count
     }
     throw EtcdError(code: 1, message: "etcdserver: the client has gone")
   }

@@ -265,11 +265,17 @@ final class EtcdSessions: Sendable {
   private static let greatestIdleCount = 64
   private let idle = Mutex<[Owner: [EtcdSession]]>([:])
 
+  /// A crowd leaves half of the connections to others. What this node answers by itself does not wait behind those who wait for a
+  /// leader.
+  private let turns = EtcdTurns()
+
   /// Runs `body` with a session, which it leaves outside of a transaction.
   func with<R: Sendable>(
     _ login: ConsoleLogins.Login, _ server: Server, reads: EtcdReads = .leader,
     _ body: (EtcdSession) async throws(WireReport) -> R
   ) async throws(WireReport) -> R {
+    if reads == .leader { await turns.begin(places: max(1, server.services.options.maximumConnections / 2)) }
+    defer { if reads == .leader { turns.end() } }
     let owner = Owner(login, reads)
     let session: EtcdSession
     if let waiting = take(owner, server) {

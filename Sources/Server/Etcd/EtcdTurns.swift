@@ -1,28 +1,35 @@
 internal import Synchronization
 
-/// Transactions that have met each other go on one at a time: if all tried again together, one would win in each round.
+/// Lets a number of requests at a time go on that are about the same, in the order in which they come.
 final class EtcdTurns: Sendable {
-  /// By what they are about. There is a list while it is somebody's turn.
-  private let waiting = Mutex<[[UInt8]: [CheckedContinuation<Void, Never>]]>([:])
+  private struct Queue {
+    var running = 0
+    var waiting: [CheckedContinuation<Void, Never>] = []
+  }
+  /// There is one while it is somebody's turn.
+  private let queues = Mutex<[[UInt8]: Queue]>([:])
 
-  func isContended(_ subject: [UInt8]) -> Bool { waiting.withLock { $0[subject] != nil } }
+  func isContended(_ subject: [UInt8]) -> Bool { queues.withLock { $0[subject] != nil } }
 
   /// `end` must follow.
-  func begin(_ subject: [UInt8]) async {
+  func begin(_ subject: [UInt8] = [], places: Int = 1) async {
     await withCheckedContinuation { continuation in
-      let isFirst = waiting.withLock { waiting in
-        guard waiting[subject]?.append(continuation) == nil else { return false }
-        waiting[subject] = []
-        return true
+      func enter(_ queue: inout Queue) -> Bool {
+        let isFree = queue.running < places
+        if isFree { queue.running += 1 } else { queue.waiting.append(continuation) }
+        return isFree
       }
-      if isFirst { continuation.resume() }
+      if queues.withLock({ enter(&$0[subject, default: Queue()]) }) { continuation.resume() }
     }
   }
 
-  func end(_ subject: [UInt8]) {
-    let next = waiting.withLock { waiting in
-      if waiting[subject]?.isEmpty == true { waiting[subject] = nil }
-      return waiting[subject]?.removeFirst()
+  func end(_ subject: [UInt8] = []) {
+    let next = queues.withLock { queues -> CheckedContinuation<Void, Never>? in
+      guard let index = queues.index(forKey: subject) else { return nil }
+      guard queues.values[index].waiting.isEmpty else { return queues.values[index].waiting.removeFirst() }
+      queues.values[index].running -= 1
+      if queues.values[index].running == 0 { queues.remove(at: index) }
+      return nil
     }
     next?.resume()
   }
