@@ -174,4 +174,61 @@ import Testing
     }
     #expect(throws: DatabaseError.self) { try session.execute("DROP SUBSCRIPTION s") }
   }
+
+  private static let rows = "INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'b')"
+  private static let plain = "CREATE TABLE t (id int PRIMARY KEY, v int, e text)"
+  private static let referred = plain + "; CREATE TABLE c (id int REFERENCES t)"
+  private static let partitioned =
+    plain
+    + " PARTITION BY LIST (id); CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t DEFAULT"
+  private static let rewrite = "UPDATE t SET v = 9 WHERE id = 1; ALTER TABLE t ALTER v TYPE bigint"
+
+  @Test(arguments: [
+    (plain, "", rewrite), (referred, "", rewrite), (partitioned, "WITH (publish_via_partition_root)", rewrite),
+    (plain, "WITH (publish = 'update, delete')", rewrite),
+    (partitioned, "WITH (publish_via_partition_root)", "TRUNCATE t; CREATE TABLE t3 PARTITION OF t FOR VALUES IN (3)"),
+    (
+      plain + "; CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN $1; CREATE UNIQUE INDEX ON t (v) WHERE f(id) > 0",
+      "",
+      "UPDATE t SET v = 3 WHERE id = 2; UPDATE t SET v = 2 WHERE id = 1"
+    ),
+    (referred, "", "BEGIN; \(rewrite); PREPARE TRANSACTION 'x'|COMMIT PREPARED 'x'"),
+    (referred, "", "TRUNCATE t, c"), (partitioned, "WITH (publish_via_partition_root)", "TRUNCATE t"),
+    (
+      plain + "; CREATE UNIQUE INDEX ON t (lower(e))", "",
+      "UPDATE t SET e = 'c' WHERE id = 2; UPDATE t SET e = 'B' WHERE id = 1"
+    ),
+    (
+      plain + "; CREATE UNIQUE INDEX ON t (length(e)) WHERE v = 2", "",
+      "UPDATE t SET v = 0; UPDATE t SET v = 2 WHERE id = 1"
+    ),
+    (
+      plain + "; CREATE UNIQUE INDEX ON t (v)", "WITH (publish = 'insert, update')",
+      "UPDATE t SET v = -v; UPDATE t SET v = 3 + v"
+    ),
+    (
+      plain + "; CREATE TABLE c () INHERITS (t)", "",
+      "INSERT INTO c VALUES (1, 7)|DELETE FROM ONLY t WHERE id = 1|TRUNCATE ONLY t"
+    ),
+  ])
+  func aFollowerStaysEqual(tables: String, options: String, transactions: String) throws {
+    let pair = try Pair()
+    try pair.both(tables)
+    try pair.publisher.execute("\(Self.rows); CREATE PUBLICATION p FOR ALL TABLES \(options)")
+    try pair.subscribe()
+    try #require(try pair.awaited("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel", ["t"]) == nil)
+    let session = try pair.publisher.makeSession()
+    for text in transactions.split(separator: "|") { try session.execute(String(text)) }
+    #expect(try pair.difference("SELECT * FROM t ORDER BY 1, 2") == nil)
+  }
+
+  @Test func truncatingOnePartitionIsNotToldAsItsTable() throws {
+    let pair = try Pair()
+    try pair.both(Self.partitioned)
+    try pair.publisher.execute("\(Self.rows); CREATE PUBLICATION p FOR TABLE t WITH (publish_via_partition_root)")
+    try pair.subscribe()
+    #expect(try pair.difference("TABLE t") == nil)
+    try pair.publisher.execute("TRUNCATE t1; INSERT INTO t VALUES (3)")
+    #expect(try pair.awaited("SELECT id FROM t ORDER BY 1", ["1", "2", "3"]) == nil)
+  }
 }

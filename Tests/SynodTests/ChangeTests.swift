@@ -90,7 +90,7 @@ import Testing
 
   private static func statement(_ random: inout SeededRandomness) -> String {
     let (i, j) = (Int.random(in: 0..<40, using: &random), Int.random(in: 0..<40, using: &random))
-    switch Int.random(in: 0..<16, using: &random) {
+    switch Int.random(in: 0..<17, using: &random) {
     case 0...3: return "INSERT INTO a VALUES (\(i), \(j), 'text \(i)', \(j).5) ON CONFLICT DO NOTHING"
     case 4: return "INSERT INTO b SELECT g, 'b' || g FROM generate_series(1, \(i % 5)) g"
     case 5, 6: return "INSERT INTO p VALUES (\(i), 'p\(j)') ON CONFLICT DO NOTHING"
@@ -110,6 +110,9 @@ import Testing
     case 11: return "DELETE FROM a WHERE id % 7 = \(i % 7); DELETE FROM b WHERE x = \(i % 5)"
     case 12: return "UPDATE p SET id = (id + 20) % 40 WHERE id = \(i)"
     case 13: return "SAVEPOINT s; DELETE FROM b; ROLLBACK TO s; UPDATE b SET y = y || '!' WHERE x = \(i % 5)"
+    case 16:
+      return
+        "ALTER TABLE \(i % 2 == 0 ? "a" : "p") ALTER \(i % 2 == 0 ? "t TYPE text USING t" : "v TYPE text USING v") || ''"
     case 14: return i % 4 == 0 ? "TRUNCATE b; INSERT INTO b VALUES (\(j), 'new')" : "DELETE FROM p WHERE id = \(i)"
     default:
       return "DELETE FROM a WHERE id = \(i); INSERT INTO a VALUES (\(i), \(j), 'again', 0) ON CONFLICT DO NOTHING"
@@ -218,5 +221,14 @@ import Testing
     try database.compact()
     #expect(throws: DatabaseError.self) { try database.query("SELECT * FROM synod_changes(3)") }
     try database.close()
+  }
+
+  @Test func askingAnIdleSlotCommitsNothing() throws {
+    let database = try Database.inMemory()
+    try database.execute("SELECT pg_create_logical_replication_slot('s', 'test_decoding')")
+    try database.execute("CREATE TABLE t AS SELECT 1 AS v")
+    let ask = "SELECT count(*), synod_snapshot_version() FROM pg_logical_slot_get_changes('s', NULL, 0)"
+    let answers = try (0..<3).map { _ in try database.query(ask)[0].map(\.int) }
+    #expect(answers[0][0] ?? 0 >= 3 && answers[1][0] == 0 && answers[1] == answers[2], "\(answers)")
   }
 }

@@ -96,6 +96,7 @@ struct ChangeDecoder {
     }
     return ChangedTransaction(
       version: version, time: Int64(time / 1000) - Self.epochMicroseconds, catalog: tables.catalog,
+      formerCatalog: old.catalog,
       changes: ChangeOrder.ordered(changes, tables.catalog), large, replaced: replaced, isOwn: writes.isOwn)
   }
 

@@ -9,7 +9,8 @@ internal import Values
 //
 // 1. A delete takes no value, and an insert gives none up.
 // 2. An update that takes a value comes behind the one that gives it up.
-// 3. Where updates pass values round in a circle, one of them is told as a delete and an insert.
+// 3. Where updates pass values round in a circle, one of them is told as a delete and an insert. So is one of which it cannot be
+//    known whether another takes what it gives up.
 
 enum ChangeOrder {
   static func ordered(_ changes: [RowChange], _ catalog: CatalogSnapshot) -> [RowChange] {
@@ -45,8 +46,17 @@ enum ChangeOrder {
     guard updates.count > 1, let unique = UniqueValues(updates[0].table, catalog) else { return (updates, []) }
     let passed = updates.map { unique.passed(from: $0.old, to: $0.new) }
     var givers: [UniqueValues.Held: Int] = [:]
-    for place in passed.indices { for held in passed[place].given { givers[held] = place } }
-    return givers.isEmpty ? (updates, []) : sorted(updates, passed.map { $0.taken.compactMap { givers[$0] } })
+    var takers: [UniqueValues.Held: [Int]] = [:]
+    for place in passed.indices {
+      for held in passed[place].given where held.isExact { givers[held] = place }
+      for held in passed[place].taken where !held.isExact { takers[held, default: []].append(place) }
+    }
+    let waitsFor = passed.indices.map { place in
+      // Who waits for itself is a circle.
+      passed[place].given.contains { takers[$0]?.contains { $0 != place } ?? false }
+        ? [place] : passed[place].taken.compactMap { givers[$0] }
+    }
+    return sorted(updates, waitsFor)
   }
 
   /// Depth first, without recursion: a chain may be as long as the transaction.

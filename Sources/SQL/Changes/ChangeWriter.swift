@@ -109,8 +109,9 @@ package final class ChangeWriter {
   private var context: EvaluationContext
   /// What is being told of, and how far that is.
   private var telling: (transaction: ChangedTransaction, changes: ChangeReader, hasBegun: Bool)?
-  /// What comes before its changes: rows of tables that were written anew and cannot be truncated; then the tables that can.
-  private var former: (rows: ChangeReader, catalog: CatalogSnapshot)?
+  /// What comes before its changes: the former rows of tables that are sent again, then the tables that are truncated.
+  private var former: (rows: ChangeReader, published: PublishedTables)?
+  private var resent: Set<ObjectID> = []
   private var truncated: [TableDescriptor] = []
   /// Where one call of `write` stops.
   private static let partSizeBytes = 64 << 10
@@ -130,14 +131,16 @@ package final class ChangeWriter {
     (telling, former, truncated) = (
       (transaction, changes, false), nil, plugin == .pgoutput ? transaction.truncated : []
     )
+    resent = transaction.replaced.map { Set($0.emptiedTables) } ?? []
     guard !truncated.isEmpty, let replaced = transaction.replaced,
-      options.publications.allSatisfy({ replaced.tables.catalog.publication(named: $0) != nil })
+      let before = try? PublishedTables(options.publications, transaction.formerCatalog, registry)
     else { return }
-    let published = try self.published(in: transaction.catalog)
-    let deleted = Set(truncated.filter { published.contains($0) && !published.canTruncateAlone($0) }.map(\.id))
-      .intersection(replaced.emptiedTables)
+    before.later = transaction.catalog
+    let now = try published(in: transaction.catalog)
+    let deleted = resent.intersection(
+      truncated.filter { now.contains($0) && !now.isTruncatedFirst($0, after: before.catalog) }.map(\.id))
     truncated.removeAll { deleted.contains($0.id) }
-    former = (try ChangeReader([], replaced) { deleted.contains($0.id) }, replaced.tables.catalog)
+    former = (try ChangeReader([], replaced) { deleted.contains($0.id) }, before)
   }
 
   private func published(in catalog: CatalogSnapshot) throws(SQLError) -> PublishedTables {
@@ -153,7 +156,7 @@ package final class ChangeWriter {
   /// - Returns: false when that was the rest.
   package func write(to sink: Sink) throws(SQLError) -> Bool {
     guard let (transaction, changes, _) = telling else { return false }
-    let (rows, catalog) = former ?? (changes, transaction.catalog)
+    let (rows, catalog) = (former?.rows ?? changes, former?.published.catalog ?? transaction.catalog)
     var sizeBytes = 0
     var left = Self.mostChanges
     let goesOn = try catalog.withTypes { () throws(SQLError) -> Bool in
@@ -163,7 +166,8 @@ package final class ChangeWriter {
       }
       try startPart(transaction, to: count)
       if former == nil, !truncated.isEmpty {
-        let tables = try published(in: catalog).told(truncating: exchange(&truncated, with: []))
+        let tables = try published(in: catalog).told(
+          truncating: exchange(&truncated, with: []), after: transaction.formerCatalog)
         if !tables.isEmpty {
           try begin(transaction, to: count)
           try messages.truncate(tables, transaction, to: count)
@@ -224,7 +228,10 @@ package final class ChangeWriter {
       return try text.write(change, transaction, format, to: sink)
     }
     context.arena.reset()
-    guard let table = try published(in: catalog).find(change.table), let told = try table.told(change, &context) else {
+    let tables = if let former { former.published } else { try published(in: catalog) }
+    guard let table = try tables.find(change.table),
+      let told = try table.told(change, isResent: resent.contains(change.table.id), &context)
+    else {
       return
     }
     try begin(transaction, to: sink)

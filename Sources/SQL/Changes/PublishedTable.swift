@@ -4,13 +4,13 @@ internal import Values
 /// How the changes of one table are told to who follows publications.
 struct PublishedTable {
   /// What it is told as: itself, or the partitioned table that it is a part of.
-  let shown: TableDescriptor
-  let schema: String
+  private(set) var shown: TableDescriptor
+  private(set) var schema: String
   /// The columns that are sent, of `shown`, and where each is in a row of the table itself.
-  let columns: [ColumnDescriptor]
-  let places: [Int]
+  private(set) var columns: [ColumnDescriptor]
+  private(set) var places: [Int]
   /// Whether followers know a row by each of these columns.
-  let isKey: [Bool]
+  private(set) var isKey: [Bool]
   let isKnownByAll: Bool
   let operations: PublicationDescriptor.Operations
   /// The rows that are sent, if any of these holds; empty: all.
@@ -42,6 +42,20 @@ struct PublishedTable {
     isKey = sent.map { key.isEmpty || key.contains($0.number) }
   }
 
+  /// Takes the names of a later catalog, and leaves out the columns that are gone there, unless rows are found by them.
+  mutating func rename(as later: CatalogSnapshot) {
+    guard let table = later.tables[shown.id] else { return }
+    (shown, schema) = (table, later.schema(table.schema)?.name ?? schema)
+    for index in columns.indices.reversed() {
+      let column = table.column(columns[index].number)
+      if !column.isDropped {
+        columns[index].name = column.name
+      } else if isKnownByAll || !isKey[index] {
+        _ = (columns.remove(at: index), places.remove(at: index), isKey.remove(at: index))
+      }
+    }
+  }
+
   /// The values that are sent of a row; null where the table itself has no such column.
   func values(_ row: [Datum]) -> [Datum] { places.map { $0 < 0 || $0 >= row.count ? .null : row[$0] } }
 
@@ -59,7 +73,9 @@ struct PublishedTable {
 
   /// What followers are to be told of a change: one that leads into the rows that are sent is an insert, and one out of them a
   /// delete. Nil: nothing.
-  func told(_ change: RowChange, _ context: inout EvaluationContext) throws(SQLError) -> RowChange? {
+  ///
+  /// - Parameter isResent: all rows of its table go and come again; one half alone would lose them, or double them.
+  func told(_ change: RowChange, isResent: Bool, _ context: inout EvaluationContext) throws(SQLError) -> RowChange? {
     var told = change
     switch change.kind {
     // All of a transaction are told together.
@@ -76,7 +92,8 @@ struct PublishedTable {
       }
       return told
     }
-    return operations.contains(change.isOfUpdate ? .update : told.kind == .insert ? .insert : .delete) ? told : nil
+    return isResent || operations.contains(change.isOfUpdate ? .update : told.kind == .insert ? .insert : .delete)
+      ? told : nil
   }
 }
 
@@ -90,6 +107,8 @@ final class PublishedTables {
     var conditions: [StoredExpression]?
   }
   private let registry: FunctionRegistry
+  /// By whose names tables are told, if not by `catalog`'s.
+  var later: CatalogSnapshot?
   private var parts: [ObjectID: Part] = [:]
   /// Those that were asked for.
   private var tables: [ObjectID: PublishedTable] = [:]
@@ -133,11 +152,20 @@ final class PublishedTables {
     }
     tables[table.id] = PublishedTable(
       table, shown: part.shown, columns: part.columns, part.operations, conditions, catalog)
+    if let later { tables[table.id]?.rename(as: later) }
     return tables[table.id]
   }
 
-  /// Whether a follower could be told to truncate this table and no other.
-  func canTruncateAlone(_ table: TableDescriptor) -> Bool {
+  /// Of a table that is sent again: whether it is truncated first. Deletes leave followers their own rows and foreign keys, but
+  /// need a key that has stayed.
+  func isTruncatedFirst(_ table: TableDescriptor, after former: CatalogSnapshot) -> Bool {
+    if let old = former.tables[table.id]?.primaryIndex?.keys, let new = table.primaryIndex?.keys,
+      old.elementsEqual(
+        new, by: { $0.column == $1.column && KeyConditions.isCompatible($0.type.id, with: $1.type.id) }),
+      former.replicaIdentities[table.id] == nil
+    {
+      return false
+    }
     guard let part = parts[table.id], part.shown.id == table.id, part.operations.contains(.truncate) else {
       return false
     }
@@ -147,12 +175,16 @@ final class PublishedTables {
   }
 
   /// What followers are to truncate for these. Partitions that are told as their table count only all together.
-  func told(truncating truncated: [TableDescriptor]) throws(SQLError) -> [PublishedTable] {
+  func told(truncating truncated: [TableDescriptor], after former: CatalogSnapshot) throws(SQLError) -> [PublishedTable]
+  {
     let ids = Set(truncated.map(\.id))
     var (told, seen) = ([PublishedTable](), Set<ObjectID>())
     for table in truncated {
       guard let own = try find(table), own.operations.contains(.truncate), seen.insert(own.shown.id).inserted,
-        !own.shown.isPartitioned || catalog.members(of: own.shown).allSatisfy({ ids.contains($0.id) })
+        !own.shown.isPartitioned
+          || (former.tables[own.shown.id].map(former.members) ?? []).allSatisfy({
+            ids.contains($0.id) || catalog.tables[$0.id] == nil
+          })
       else { continue }
       told.append(own)
     }

@@ -24,6 +24,7 @@ package final class ChangedTransaction: Sendable {
   package let time: Int64
   /// The catalog as the transaction left it.
   package let catalog: CatalogSnapshot
+  let formerCatalog: CatalogSnapshot
   private let changes: [RowChange]
   private let large: LargeChanges?
   /// As deletions, the former rows of the truncated tables that were in fact changed and written anew.
@@ -32,10 +33,12 @@ package final class ChangedTransaction: Sendable {
   package let isOwn: Bool
 
   init(
-    version: Version, time: Int64, catalog: CatalogSnapshot, changes: [RowChange], _ large: LargeChanges?,
+    version: Version, time: Int64, catalog: CatalogSnapshot, formerCatalog: CatalogSnapshot, changes: [RowChange],
+    _ large: LargeChanges?,
     replaced: LargeChanges?, isOwn: Bool
   ) {
     (self.version, self.time, self.catalog, self.isOwn) = (version, time, catalog, isOwn)
+    self.formerCatalog = formerCatalog
     (self.changes, self.large, self.replaced) = (changes, large, replaced)
   }
 

@@ -6,6 +6,8 @@ final class UniqueValues {
   struct Held: Hashable {
     var index: Int
     var values: [Datum]
+    /// Otherwise these are only some columns that two rows must share to meet.
+    var isExact = true
   }
   private let catalog: CatalogSnapshot
   private let indexes: [IndexWriter]
@@ -28,32 +30,35 @@ final class UniqueValues {
   func passed(from old: [Datum], to new: [Datum]) -> (given: [Held], taken: [Held]) {
     var (given, taken): ([Held], [Held]) = ([], [])
     for (place, index) in indexes.enumerated() where index.sources.contains(where: { old[$0] != new[$0] }) {
-      let (before, after) = (held(index, old), held(index, new))
-      if before == after { continue }
-      if let before { given.append(Held(index: place, values: before)) }
-      if let after { taken.append(Held(index: place, values: after)) }
+      var (before, after) = (vague(place, old) as Held?, vague(place, new) as Held?)
+      // Functions of users need a session, and fail.
+      if let known = try? (held(place, old), held(place, new)) { (before, after) = known }
+      if before == after, before?.isExact ?? true { continue }
+      if let before { given.append(before) }
+      if let after { taken.append(after) }
     }
     return (given, taken)
   }
 
-  private func held(_ index: IndexWriter, _ values: [Datum]) -> [Datum]? {
+  private func vague(_ place: Int, _ values: [Datum]) -> Held {
+    let index = indexes[place].descriptor
+    let equal = index.keys.indices.filter { index.exclusion.isEmpty || index.exclusion[$0] == "=" }
+    return Held(index: place, values: equal.compactMap { index.keys[$0].column }.map { values[$0 - 1] }, isExact: false)
+  }
+
+  private func held(_ place: Int, _ values: [Datum]) throws(SQLError) -> Held? {
+    let index = indexes[place]
     context.arena.reset()
-    for place in values.indices { row[place] = values[place].value(in: context.arena) }
-    do throws(SQLError) {
-      return try catalog.withTypes { () throws(SQLError) -> [Datum]? in
-        guard try index.covers(row, &context) else { return nil }
-        let parts = try index.columns.indices.map { (place) throws(SQLError) in
-          Datum(try index.value(place, row, &context))
-        }
-        if parts.contains(.null), !index.descriptor.nullsNotDistinct { return nil }
-        guard index.descriptor.exclusion.isEmpty else { return parts }
-        // 1.0 is 1.00.
-        _ = try index.key(row, &context, into: &key)
-        return [.bytes(key.bytes.array)]
+    for column in values.indices { row[column] = values[column].value(in: context.arena) }
+    return try catalog.withTypes { () throws(SQLError) -> Held? in
+      guard try index.covers(row, &context) else { return nil }
+      for part in index.columns.indices where !index.descriptor.nullsNotDistinct {
+        if try index.value(part, row, &context).isNull { return nil }
       }
-    } catch {
-      // Functions of users need a session.
-      return index.sources.map { values[$0] }
+      guard index.descriptor.exclusion.allSatisfy({ $0 == "=" }) else { return vague(place, values) }
+      // 1.0 is 1.00.
+      _ = try index.key(row, &context, into: &key)
+      return Held(index: place, values: [.bytes(key.bytes.array)])
     }
   }
 }
