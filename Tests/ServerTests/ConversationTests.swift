@@ -160,6 +160,13 @@ import Wire
       ])
   }
 
+  @Test func binaryCursorsSendBinary() throws {
+    let client = try TestServer().client()
+    let lines = try client.query("DECLARE c BINARY CURSOR FOR SELECT 1094861636; FETCH c; SELECT 7")
+    let bound = try client.query("SELECT 'ABCD'; SELECT 7")
+    #expect(lines.filter { $0.hasPrefix("row") } == bound.filter { $0.hasPrefix("row") })
+  }
+
   /// As libpq works with large objects: functions by the numbers that it finds in pg_proc.
   @Test func functionsAreCalledByNumber() throws {
     let client = try TestServer().client()

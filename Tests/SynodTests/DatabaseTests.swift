@@ -103,4 +103,14 @@ import Testing
     func add(_ n: Int) { lock.withLock { count += n } }
     var value: Int { lock.withLock { count } }
   }
+
+  @Test func aStatementFollowsTheTypesOfItsTable() throws {
+    let session = try Database.inMemory().makeSession()
+    try session.execute("CREATE TABLE t (v int)")
+    let insert = try session.prepare("INSERT INTO t VALUES ($1)")
+    try session.execute("ALTER TABLE t ALTER v TYPE numeric")
+    try insert.execute(5)
+    try insert.execute(5.5)
+    #expect(try session.query("SELECT v::text FROM t").map { $0[0].text } == ["5", "5.5"])
+  }
 }

@@ -85,11 +85,11 @@ final class ElementSet: @unchecked Sendable {
   private func contains(_ value: Value, _ context: inout EvaluationContext) throws(SQLError) -> Bool? {
     let state = try ExecutionState.of(context)
     if unsafe generation != state.generation || readsSettings && settings != state.services.settingsGeneration {
-      (generation, settings, questions) = (unsafe state.generation, state.services.settingsGeneration, 0)
+      (generation, questions) = (unsafe state.generation, 0)
     }
     if questions < Self.plainQuestions {
       questions += 1
-      return try search(try array.value(state.frame, &context), for: value)
+      return try search(try compute(state, &context), for: value)
     }
     if questions == Self.plainQuestions {
       try fill(state, &context)
@@ -100,6 +100,11 @@ final class ElementSet: @unchecked Sendable {
     if value.isNull { return nil }
     probe[0] = value
     return elements.find(probe) != nil ? true : hasNull ? nil : false
+  }
+
+  private func compute(_ state: ExecutionState, _ context: inout EvaluationContext) throws(SQLError) -> Value {
+    defer { settings = state.services.settingsGeneration }
+    return try array.value(state.frame, &context)
   }
 
   private func search(_ array: Value, for value: Value) throws(SQLError) -> Bool? {
@@ -115,7 +120,7 @@ final class ElementSet: @unchecked Sendable {
   }
 
   private func fill(_ state: ExecutionState, _ context: inout EvaluationContext) throws(SQLError) {
-    let value = try array.value(state.frame, &context)
+    let value = try compute(state, &context)
     hasNull = false
     if value.isNull {
       elements = nil

@@ -102,9 +102,10 @@ final class SteadyValue: @unchecked Sendable {
     let state = try ExecutionState.of(context)
     let number = round?.number ?? 0
     if unsafe generation != state.generation || number != roundNumber || settings != state.services.settingsGeneration {
-      settings = state.services.settingsGeneration
       generation = -1
       let computed = try expression.value(state.frame, &context)
+      // A function may set something for itself, and set it back.
+      settings = state.services.settingsGeneration
       arena.reset()
       (value, generation, roundNumber) = (computed.copied(into: arena), unsafe state.generation, number)
     }

@@ -49,7 +49,10 @@ extension SQLSession {
         throw SQLError(.duplicatePreparedStatement, "prepared statement \"\(name)\" already exists")
       }
       if !name.isEmpty { try StatementMemory.requireRoom(for: "another prepared statement") }
-      let statement = try name.isEmpty ? makeUnnamed(text, parameterTypes) : makePrepared(text, parameterTypes)
+      let statement =
+        try text.utf8.starts(with: Self.movedMark.utf8)
+        ? makeMoved(text, parameterTypes)
+        : name.isEmpty ? makeUnnamed(text, parameterTypes) : makePrepared(text, parameterTypes)
       statement.isResultFixed = fixesResult
       prepared[name] = statement
       if !name.isEmpty { unrevertedChanges &+= 1 }
@@ -134,7 +137,7 @@ extension SQLSession {
     }
   }
 
-  private func makePrepared(_ text: String, _ given: [SQLType]) throws(SQLError) -> PreparedStatement {
+  func makePrepared(_ text: String, _ given: [SQLType]) throws(SQLError) -> PreparedStatement {
     // A client may name a domain: its values are those of the type beneath it.
     let types = given.map { TypeID($0.number).isDomain ? SQLType(number: $0.number).base : $0 }
     let parsed = try SQLParser.parseStatement(text, escapes: settings.frequent.escapesStrings)

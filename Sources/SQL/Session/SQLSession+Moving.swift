@@ -1,3 +1,4 @@
+internal import Syntax
 internal import Transactions
 internal import Values
 
@@ -57,13 +58,30 @@ extension SQLSession {
     }
     for (name, statement) in prepared.sorted(by: { $0.key < $1.key }) {
       steps.append(
-        .prepare(name: name, text: statement.text, parameterTypes: statement.bindingTypes.map(\.id.rawValue)))
+        .prepare(
+          name: name, text: Self.movedMark + statement.text, parameterTypes: statement.bindingTypes.map(\.id.rawValue)))
     }
     // Rights were checked for whoever prepared; what follows may have fewer.
     if let authorization { steps.append(.query("SET SESSION AUTHORIZATION \(Self.identifier(authorization))")) }
     if let role { steps.append(.query("SET ROLE \(role == "none" ? "NONE" : Self.identifier(role))")) }
     if let listening = replayOfListening() { steps.append(.query(listening)) }
     return steps
+  }
+
+  /// Stands before the text of a prepared statement that moves; to earlier programs it is a comment.
+  static let movedMark = "/* synod: moved */"
+
+  /// One whose tables have changed under it fails when it is run, as it would have, and does not end its session.
+  func makeMoved(_ marked: String, _ types: [SQLType]) throws(SQLError) -> PreparedStatement {
+    let text = String(decoding: marked.utf8.dropFirst(Self.movedMark.utf8.count), as: UTF8.self)
+    do throws(SQLError) { return try makePrepared(text, types) } catch {
+      guard ["0A", "22", "3F", "42"].contains(error.state.rawValue.prefix(2)),
+        !types.contains(where: { $0.id == .unknown }),
+        let parsed = try SQLParser.parseStatement(text, escapes: settings.frequent.escapesStrings),
+        parsed.parameterCount <= types.count
+      else { throw error }
+      return PreparedStatement(text: text, statement: parsed.statement, position: 0, parameterTypes: types)
+    }
   }
 
   /// Changes with everything that the session has done and a rollback leaves: commits, prepared statements, advisory locks.

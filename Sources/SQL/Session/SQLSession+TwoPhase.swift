@@ -73,7 +73,7 @@ extension SQLSession {
       SQLError(.featureNotSupported, "cannot PREPARE a transaction that has \(what)")
     }
     if notifications?.hasOwnWork == true { throw refusal("executed LISTEN, UNLISTEN, or NOTIFY") }
-    if cursors.contains(where: { $0.value.isHeld && $0.value.created >= transactionStart }) {
+    if cursors.contains(where: { $0.value.isHeld && $0.value.isUncommitted }) {
       throw refusal("created a cursor WITH HOLD")
     }
     // Of two holders one would stay behind.

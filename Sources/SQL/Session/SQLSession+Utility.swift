@@ -367,7 +367,7 @@ extension SQLSession {
       isScrollable: declare.scroll != false,
       isHeld: declare.hold, rows: try rows(of: runner, parameters, keeps: declare.scroll != false || declare.hold),
       columns: runner.columns.dropLast(target?.names.count ?? 0))
-    (cursor.target, cursor.isBinary) = (target, declare.binary)
+    (cursor.target, cursor.isBinary, cursor.isUncommitted) = (target, declare.binary, true)
     cursor.depth = savepoints.count
     cursors[declare.name.text] = cursor
     return "DECLARE CURSOR"

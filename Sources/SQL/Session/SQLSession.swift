@@ -346,7 +346,7 @@ package final class SQLSession {
   /// Rolls the open transaction back; settings go back with it.
   func abandon() {
     endStreams()
-    if !cursors.isEmpty { cursors = cursors.filter { !$0.value.rows.wasCutOff } }
+    if !cursors.isEmpty { cursors = cursors.filter { !$0.value.rows.wasCutOff && !$0.value.isUncommitted } }
     if transaction?.state == .failed { failures += 1 }
     transaction?.rollback()
     if !rowChanges.isEmpty { returnRows(to: [:]) }
@@ -386,7 +386,12 @@ package final class SQLSession {
     closePast()
     releaseSnapshots()
     portals.removeAll { !$0.isComplete && $0.rows?.wasCutOff != false }
-    if !cursors.isEmpty { cursors = cursors.filter { $0.value.isHeld } }
+    if !cursors.isEmpty { keepHeldCursors() }
+  }
+
+  private func keepHeldCursors() {
+    cursors = cursors.filter { $0.value.isHeld }
+    for cursor in cursors.values { (cursor.isUncommitted, cursor.depth) = (false, 0) }
   }
 
   func closePast() {

@@ -348,6 +348,8 @@ final class Cursor {
   let isScrollable: Bool
   var isHeld: Bool
   var isBinary = false
+  /// The open transaction has declared it.
+  var isUncommitted = false
   let rows: CursorRows
   /// How many savepoints there were when it was declared.
   var depth = 0

@@ -12,7 +12,7 @@ internal import Wire
 //
 // 1. Only where it is known that nothing was committed (`SQLError.isOfLeadership`). What may have been is never repeated:
 //    08007.
-// 2. Only whole requests outside of a block, up to a simple query's end or Sync, of which the client has been told nothing,
+// 2. Only whole requests outside of a block, up to a simple query's end or Sync, of which the client has been told nothing but notices,
 //    and that left nothing else behind in the session (`SQLSession.lastingChanges`).
 
 /// What the client asks for, from where its session was between transactions.
@@ -44,6 +44,17 @@ extension Connection {
     request.isShown = false
     if !request.isRetracted { request.repeatedSince = 0 }
     request.isRetracted = false
+  }
+
+  /// A function may run for long, and say much. Its notice leaves at once, unless the request could then not be repeated.
+  ///
+  /// - Parameter isAlone: nothing else waits to be sent.
+  func flushNotice(isAlone: Bool) {
+    let wasShown = request.isShown
+    guard isAlone || wasShown || request.bytes.isEmpty || wire.output.count >= Self.sendSizeBytes else { return }
+    // Whatever ends the waiting ends the function, too.
+    try? flushResult()
+    if isAlone { request.isShown = wasShown }
   }
 
   /// Makes the running request one that is yet to be carried out, if `error` and what has happened so far allow it.

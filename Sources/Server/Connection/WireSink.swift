@@ -156,9 +156,9 @@ final class WireSink: ResultSink {
     var report = WireReport(notice.content)
     report.severity = WireReport.Severity(rawValue: notice.severity.rawValue) ?? .notice
     if notice.content.state.rawValue == "XX000" { report.sqlState = "00000" }
+    let isAlone = connection.wire.output.isEmpty
     connection.wire.output.notice(report)
-    // A function may run for long, and say much. Whatever ends the waiting ends it, too.
-    if connection.session.isInRoutine { try? connection.flushResult() }
+    if connection.session.isInRoutine { connection.flushNotice(isAlone: isAlone) }
   }
 
   private static func rank(_ severity: String?) -> Int {

@@ -424,7 +424,7 @@ package import Syntax
         names: tables.rowNames.isEmpty ? [] : tables.rowNames[Int(i.b)] ?? [])
     case .field:
       let record = get(i.a)
-      return record.isNull ? .sqlNull : try RecordView(record.bytes).value(Int(i.c))
+      return record.isNull ? .sqlNull : try RecordView(record.bytes).value(Int(i.c), expecting: i.aux)
     case .subscripts: return try ArrayFunctions.element(list(Int(i.c) + 1))
     case .slice:
       let bounds = tables.slices[Int(i.b)]

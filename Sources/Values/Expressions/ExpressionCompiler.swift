@@ -216,7 +216,10 @@ struct ExpressionCompiler {
           op: .makeRow, aux: form.isMissable ? 1 : 0, dst: dst, a: operand(base).raw, b: UInt32(first),
           c: UInt32(items.count)), e.position)
     case .field(let record, let index):
-      emit(Instruction(op: .field, dst: dst, a: try value(record).raw, c: UInt32(index)), e.position)
+      emit(
+        Instruction(
+          op: .field, aux: e.type.id.storage.inValues.rawValue, dst: dst, a: try value(record).raw, c: UInt32(index)),
+        e.position)
     case .subscripts(let array, let indexes):
       let base = try sideBySide([array] + indexes)
       emit(Instruction(op: .subscripts, dst: dst, a: operand(base).raw, c: UInt32(indexes.count)), e.position)

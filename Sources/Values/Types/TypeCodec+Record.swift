@@ -118,6 +118,19 @@ package struct RecordView {
     }
   }
 
+  /// A parameter or a variable may have been made before its type was altered.
+  ///
+  /// - Parameter storage: the raw value of a `StorageClass.inValues`.
+  func value(_ index: Int, expecting storage: UInt8) throws(SQLError) -> Value {
+    let found = try value(index)
+    guard found.isNull || type(index).storage.inValues.rawValue == storage else {
+      throw SQLError(
+        .datatypeMismatch, "attribute \(index + 1) has wrong type",
+        detail: "The value was made when it was \(SQLType(type(index)).description).")
+    }
+    return found
+  }
+
   /// The field's name, if the record says one.
   package func name(_ index: Int) -> String? {
     guard bytes[1] & RecordView.hasNames != 0, count > 0 else { return nil }
@@ -425,5 +438,16 @@ private struct RecordText {
       }
     }
     return field
+  }
+}
+
+extension StorageClass {
+  /// The same for those that are the same kind of `Value`.
+  var inValues: StorageClass {
+    switch self {
+    case .int16, .int32, .oid: .int64
+    case .float32: .float64
+    default: self
+    }
   }
 }

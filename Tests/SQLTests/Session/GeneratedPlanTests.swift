@@ -98,4 +98,28 @@ import Testing
     #expect(plan("SELECT * FROM t WHERE owner = 5 OR id = 7 ORDER BY id LIMIT 3").contains { $0.contains("Append") })
     #expect(!plan("SELECT * FROM t WHERE owner < 100 OR id = 7 ORDER BY id LIMIT 3").contains { $0.contains("Append") })
   }
+
+  @Test func rowsOfPartitionsAreFoundByTheirIdentity() {
+    _ = session.lines(
+      """
+      CREATE TABLE p (LIKE t) PARTITION BY LIST (kind); CREATE TABLE p0 PARTITION OF p FOR VALUES IN (0);
+      CREATE TABLE p1 PARTITION OF p DEFAULT; INSERT INTO p TABLE t; ANALYZE p
+      """)
+    let delete = "DELETE FROM p WHERE (tableoid, ctid) IN (SELECT tableoid, ctid FROM p LIMIT 5)"
+    #expect(plan(delete).count { $0.contains("Tid Scan") } == 2, "\(plan(delete))")
+    #expect(session.lines(delete) == ["DELETE 5"])
+  }
+
+  @Test func aListLongerThanTheRowsIsAFilter() {
+    let list = (1...2000).map(String.init).joined(separator: ", ")
+    let lines = plan("SELECT * FROM t WHERE owner = 7 AND id IN (\(list))")
+    #expect(lines.contains { $0.hasSuffix("Index Cond: (owner = 7)") }, "\(lines.map { $0.prefix(80) })")
+  }
+
+  @Test func aPageWithAnOptionalFilterIsPlannedForItsValues() {
+    _ = session.lines("INSERT INTO t SELECT i, 0, i FROM generate_series(5001, 15000) i; ANALYZE t")
+    _ = session.lines(
+      "PREPARE page (int, int) AS SELECT * FROM t WHERE id > $1 AND ($2 IS NULL OR owner = $2) ORDER BY id LIMIT 9")
+    #expect(plan("EXECUTE page (0, 2000)").contains { $0.contains("t_owner_idx") })
+  }
 }

@@ -64,4 +64,16 @@ import Testing
     #expect(try loops(query) == 12_000)
     #expect(session.lines(query) == answer)
   }
+
+  @Test(arguments: [("STABLE", 1, 5), ("STABLE SECURITY DEFINER SET search_path = ''", 1, 5), ("VOLATILE", 50, 50)])
+  func functionsAreTakenAtTheirWord(declared: String, inCondition: Int, inSubquery: Int) {
+    _ = session.lines(
+      "CREATE FUNCTION f(int) RETURNS int \(declared) LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE 'called'; RETURN $1; END $$"
+    )
+    _ = session.lines("CREATE TABLE t AS SELECT i, 1 AS k FROM generate_series(1, 50) i")
+    func calls(_ query: String) -> Int { session.lines(query).count { $0.contains("called") } }
+    #expect(calls("SELECT count(*) FROM t WHERE i > f(3)") == inCondition)
+    #expect(calls("SELECT (SELECT sum(f(g)) FROM generate_series(1, k) g) FROM t") == inSubquery)
+    #expect(calls("SELECT f(3) FROM t") == 50)
+  }
 }

@@ -16,7 +16,8 @@ import Values
     CREATE FUNCTION s.abs() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
     CREATE TRIGGER t BEFORE INSERT ON parts FOR EACH ROW EXECUTE FUNCTION s.abs();
     COMMENT ON TABLE t IS 'all'; COMMENT ON COLUMN t.n IS 'one'; COMMENT ON TYPE mood IS 'how';
-    SELECT lo_create(0), lo_create(0)
+    SELECT lo_create(0), lo_create(0);
+    SELECT synod_release_lease(n, synod_acquire_lease(n, '1 hour')) FROM unnest('{a,ab}'::text[]) n
     """
 
   @Test func eachValueFindsAllOfItsRows() throws {

@@ -209,4 +209,11 @@ import Testing
       "PREPARE TRANSACTION 'y'", "ROLLBACK PREPARED 'y'")
     #expect(Self.column(session, "SELECT message FROM synod_messages('t')") == ["2", "1"])
   }
+
+  @Test func aSweepSaysThatMoreIsDue() throws {
+    let (test, session) = try Self.make("SELECT synod_create_topic('t', '0', 1)", "SET synchronous_commit = off")
+    for _ in 0..<20_001 { _ = session.lines("SELECT synod_send('t', '1')") }
+    while try test.database.sweepTopics(now: 0) {}
+    #expect(Self.column(session, "SELECT count(*) FROM synod_messages('t')") == ["0"])
+  }
 }

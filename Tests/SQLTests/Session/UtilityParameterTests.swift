@@ -34,4 +34,70 @@ import Values
     _ = try run(session, explain + "CREATE TABLE t AS SELECT $1 + 1 AS n", [.int(6)], types: ["integer"])
     #expect(session.lines("TABLE t") == ["n", "7"])
   }
+
+  @Test(
+    arguments: [("int", "numeric", "5"), ("int", "float8", "5"), ("date", "timestamp", "2000-01-06 00:00:00")],
+    ["", "s"])
+  func parametersKeepTheirTypes(_ column: (old: String, new: String, told: String), name: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (v \(column.old))")
+    let text = "INSERT INTO t VALUES ($1)"
+    // From its second time on the unnamed one is kept.
+    for _ in 0..<3 { try session.prepare("", text) }
+    let types = try session.prepare(name, text).parameterTypes
+    _ = session.lines("ALTER TABLE t ALTER v TYPE \(column.new)")
+    for _ in 0..<2 {
+      try session.execute(try session.bind("", statement: name, parameters: [.int(5)]), TextSink(session))
+    }
+    #expect(session.lines("TABLE t") == ["v", column.told, column.told])
+    #expect(try session.prepare("", text).parameterTypes != types)
+  }
+
+  @Test(arguments: [0, 5]) func aPreparedFetchHasTheColumnsOfItsCursor(limit: Int) throws {
+    let session = try TestSQL().session()
+    try session.prepare("f", "FETCH c")
+    for (value, type) in [("7", TypeID.int4), ("'7'", .text)] {
+      _ = session.lines("ROLLBACK; BEGIN; DECLARE c CURSOR FOR SELECT \(value) v")
+      let (portal, sink) = (try session.bind("", statement: "f", parameters: []), TextSink(session))
+      #expect(portal.columns?.map(\.type.id) == [type])
+      try session.execute(portal, maxRows: limit, sink)
+      #expect(sink.lines.prefix(2) == ["v", "7"])
+    }
+  }
+
+  @Test func aRowOfAnAlteredTypeIsRefused() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TYPE c AS (a text)")
+    let block =
+      "DO $$ DECLARE v c[] := '{(x)}'; BEGIN ALTER TYPE c ALTER ATTRIBUTE a TYPE bigint; RAISE '%', v[1].a; END $$"
+    #expect(session.lines(block).first?.contains("42804") == true)
+  }
+
+  @Test func aStatementWhoseTableIsGoneMovesWithItsSession() throws {
+    let test = try TestSQL()
+    let (old, new) = (test.session(), test.session())
+    _ = old.lines("CREATE TABLE t (v int)")
+    let text = try old.prepare("s", "INSERT INTO t VALUES ($1)").text
+    _ = old.lines("DROP TABLE t")
+    for case .prepare(let name, let text, let types) in try old.replay() {
+      try new.prepare(name, text, parameterTypes: types.map { SQLType(TypeID($0)) })
+    }
+    #expect(try new.statement("s").text == text)
+    _ = new.lines("CREATE TABLE t (v numeric)")
+    try new.execute(try new.bind("", statement: "s", parameters: [.int(5)]), TextSink(new))
+    #expect(new.lines("TABLE t") == ["v", "5"])
+  }
+
+  @Test func voidParametersStandForResults() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE FUNCTION f(a int, OUT b int) LANGUAGE sql AS 'SELECT a + 1'")
+    #expect(try session.prepare("", "SELECT * FROM f($1, $2)", parameterTypes: [.int4, .void]).columns?.count == 1)
+  }
+
+  @Test func copyKnowsNoLimitOfRows() throws {
+    let session = try TestSQL().session()
+    let (text, sink) = ("COPY (VALUES (1), (2)) TO STDOUT (HEADER 'TRUE')", TextSink(session))
+    try session.execute(try session.bind("", try session.prepare("", text), []), maxRows: 1, sink)
+    #expect(sink.lines.count > 1 && sink.lines == session.lines(text))
+  }
 }
