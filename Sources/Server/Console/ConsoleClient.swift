@@ -57,7 +57,7 @@ private final class ConsoleClient: InnerClient, @unchecked Sendable {  // As its
       result.failure = report
       result.failedText = next > 0 ? question.statements[next - 1].text : nil
     case .notice(let report): change { if $0.notices.count < 100 { $0.notices.append(report) } }
-    case .copyIn: session.copyFail("the console has no data to copy: use synod or psql")
+    case .copyIn: refuseCopy()
     case .copyOut:
       let report = WireReport(
         severity: .notice, sqlState: "00000", message: "the data of COPY TO STDOUT are not shown: use synod or psql")
@@ -76,8 +76,8 @@ private final class ConsoleClient: InnerClient, @unchecked Sendable {  // As its
   private func goOn(_ status: TransactionStatus) {
     let now = LinuxClock().bootNanoseconds
     change { $0.nanoseconds = now - begin }
+    result.wasOpen = status != .idle
     guard result.failure == nil, next < question.statements.count else {
-      result.wasOpen = status != .idle
       session.terminate()
       return finish()
     }
@@ -119,6 +119,15 @@ private final class ConsoleClient: InnerClient, @unchecked Sendable {  // As its
   }
 
   // MARK: The end
+
+  /// The session ends with it: after a COPY has failed, the server answers nothing until it gets another Sync.
+  private func refuseCopy() {
+    let message = "the console has no data to copy: use synod or psql"
+    session.copyFail(message)
+    session.terminate()
+    result.failedText = question.statements[next - 1].text
+    fail(WireReport(severity: .error, sqlState: "0A000", message: message))
+  }
 
   private func fail(_ report: WireReport) {
     result.failure = result.failure ?? report
