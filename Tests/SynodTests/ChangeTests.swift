@@ -223,6 +223,22 @@ import Testing
     try database.close()
   }
 
+  @Test func aNewTableIsNotTruncatedForOneOfItsPartitions() throws {
+    let database = try Database.inMemory()
+    for text in [
+      "CREATE TABLE a (v int); CREATE TABLE b (v int); CREATE PUBLICATION p FOR ALL TABLES WITH (publish_via_partition_root)",
+      "SELECT pg_create_logical_replication_slot('s', 'pgoutput')",
+      """
+      CREATE TABLE t (v int) PARTITION BY LIST (v); ALTER TABLE t ATTACH PARTITION a FOR VALUES IN (1);
+      ALTER TABLE t ATTACH PARTITION b DEFAULT; TRUNCATE a; INSERT INTO t VALUES (1)
+      """,
+    ] { try database.execute(text) }
+    let letters = try database.query(
+      "SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_get_binary_changes('s', NULL, NULL, 'proto_version', '1', 'publication_names', 'p')"
+    )
+    #expect(letters.map { $0[0].text } == ["B", "R", "I", "C"])
+  }
+
   @Test func askingAnIdleSlotCommitsNothing() throws {
     let database = try Database.inMemory()
     try database.execute("SELECT pg_create_logical_replication_slot('s', 'test_decoding')")

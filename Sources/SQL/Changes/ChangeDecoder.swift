@@ -12,8 +12,8 @@ internal import Values
 //
 // 1. A row before its change is read from the store as it was: the log itself has none, and commits pay nothing for it.
 // 2. TRUNCATE gives a table a new storage (KeySpace.swift), and so does a definition that writes all rows anew. The latter says
-//    so with the transaction (`WriteBatch.MetadataTag.rewritten`) unless that has changed rows of it: it changes none. Without
-//    that, what the new storage holds is told as inserts behind a truncate, which is right for both.
+//    so with the transaction: `WriteBatch.MetadataTag.rewritten` where no row differs, and nothing is told; else `replaced`. What
+//    the new storage of a truncated or replaced table holds is told as inserts behind a truncate (or deletes: ChangeWriter.swift).
 // 3. Temporary tables, materialized views and indexes are nobody else's.
 // 4. What a large transaction has staged (StagedWrite.swift) is in the store at v - 1, and takes effect with its commit. The
 //    transactions that staged it change nothing of a table.

@@ -182,7 +182,7 @@ final class PublishedTables {
     for table in truncated {
       guard let own = try find(table), own.operations.contains(.truncate), seen.insert(own.shown.id).inserted,
         !own.shown.isPartitioned
-          || (former.tables[own.shown.id].map(former.members) ?? []).allSatisfy({
+          || (former.tables[own.shown.id].map(former.members) ?? catalog.members(of: own.shown)).allSatisfy({
             ids.contains($0.id) || catalog.tables[$0.id] == nil
           })
       else { continue }

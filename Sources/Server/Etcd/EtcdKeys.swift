@@ -154,7 +154,7 @@ struct EtcdKeys {
     (rows.rows.indices.compactMap { pair(rows, $0, from: 1) }, rows.integer(0, 0) ?? 0)
   }
 
-  /// In a transaction of its own that shows an earlier version, not within another one. Nil: there were no tables yet.
+  /// In a transaction of its own that shows an earlier version, not within another one. Nil where that version lacks the tables.
   func rows(_ reading: EtcdReading, at revision: Int64) async throws(WireReport) -> EtcdRows? {
     do throws(WireReport) {
       return try await session.run([
