@@ -172,6 +172,35 @@ import Testing
     #expect(try await etcd.ask("kv/txn", absent)["succeeded"] == nil)
   }
 
+  @Test(arguments: [("MOD", "mod_revision"), ("VERSION", "version")])
+  func swapsLoseNoIncrement(target: String, field: String) async throws {
+    let (etcd, key) = (try Gateway(), Gateway.base64("n"))
+    let revisions = try await withThrowingTaskGroup(of: [Int].self) { group in
+      for _ in 0..<4 {
+        group.addTask {
+          var revisions: [Int] = []
+          while revisions.count < 25 {
+            let pair = (try await etcd.ask("kv/range", ["key": key])["kvs"] as? [[String: Any]])?.first
+            let next = Gateway.base64("\((Int(Gateway.text(pair?["value"])) ?? 0) + 1)")
+            let told = try await etcd.ask(
+              "kv/txn",
+              [
+                "compare": [["key": key, "target": target, field: pair?[field] ?? "0"]],
+                "success": [["request_put": ["key": key, "value": next]]],
+              ])
+            if told["succeeded"] != nil { revisions.append(try Gateway.revision(told)) }
+          }
+          return revisions
+        }
+      }
+      return try await group.reduce([], +).sorted().map { Int64($0) }
+    }
+    #expect(try await etcd.get("n") == ["n=100"])
+    #expect(
+      try etcd.numbers("SELECT version, created, synod_version, (SELECT count(*) FROM etcd.event) FROM etcd.kv")
+        == [100, revisions[0], revisions[99], 100])
+  }
+
   /// What a watch has told, line by line.
   private final class Heard: Sendable {
     private let text = Mutex("")

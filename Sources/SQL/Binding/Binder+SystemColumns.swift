@@ -43,22 +43,24 @@ extension RowIdentity {
     return KeySpace.prefix(table.storage) + key
   }
 
-  /// xmin of a row's key: the last 32 bits of its version.
-  fileprivate static let shortVersion = ScalarFunction("row_xmin", [.bytea], returns: .xid, .stable) {
+  /// xmin of a row's key and that key's slot: the last 32 bits of its version.
+  fileprivate static let shortVersion = ScalarFunction("row_xmin", [.bytea, .int4], returns: .xid, .stable) {
     (a, c) throws(SQLError) in
-    try version(a[0], c).map { Value(Int64(UInt32(truncatingIfNeeded: $0.rawValue))) } ?? .null
+    try version(a[0], a[1], c).map { Value(Int64(UInt32(truncatingIfNeeded: $0.rawValue))) } ?? .null
   }
 
-  /// synod_version of a row's key.
-  fileprivate static let version = ScalarFunction("row_version", [.bytea], returns: .int8, .stable) {
+  /// synod_version of the same.
+  fileprivate static let version = ScalarFunction("row_version", [.bytea, .int4], returns: .int8, .stable) {
     (a, c) throws(SQLError) in
-    try version(a[0], c).map { Value(Int64(bitPattern: $0.rawValue)) } ?? .null
+    try version(a[0], a[1], c).map { Value(Int64(bitPattern: $0.rawValue)) } ?? .null
   }
 
-  private static func version(_ key: Value, _ context: EvaluationContext) throws(SQLError) -> Version? {
-    let transaction = unsafe try ExecutionState.of(context).transaction
-    let key = key.bytes.array
-    return try sqlErrors { () throws(TransactionError) in try transaction?.rowVersion(of: key) }
+  private static func version(_ key: Value, _ slot: Value, _ context: EvaluationContext) throws(SQLError) -> Version? {
+    let (state, key) = (try ExecutionState.of(context), key.bytes.array)
+    let newer = state.newerVersions[FrameSlot(slot.int)]?[key]
+    return try sqlErrors { () throws(TransactionError) in
+      unsafe try state.transaction?.rowVersion(of: key, newer: newer)
+    }
   }
 }
 
@@ -106,9 +108,10 @@ extension Binder {
           .featureNotSupported, "\(name) of a row that is being written is not known before the commit",
           hint: "Read it after the commit.", position: position)
       }
-      let isShort = name == "xmin"
+      readsRowVersions = true
+      let (isShort, slot) = (name == "xmin", TypedExpression.constant(.int(Int64(row.key)), SQLType(.int4)))
       return TypedExpression(
-        .call(isShort ? RowIdentity.shortVersion : RowIdentity.version, [key]), SQLType(isShort ? .xid : .int8),
+        .call(isShort ? RowIdentity.shortVersion : RowIdentity.version, [key, slot]), SQLType(isShort ? .xid : .int8),
         at: position)
     default:
       guard let remover = row.remover else { return item.ofEachRow(.constant(.int(0), SQLType(.xid), at: position)) }

@@ -64,6 +64,7 @@ package final class Binder {
   var variables: VariableNames?
   /// The greatest of the user's functions that are called.
   var routineVolatility = Volatility.immutable
+  var readsRowVersions = false
   /// Whether a constant has a word like 'now', also one of a view or of a function that is inlined.
   var mayPass = false
   /// The functions whose expressions or queries this is within (Binder+Inlining.swift).

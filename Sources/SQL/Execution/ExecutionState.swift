@@ -171,6 +171,8 @@ final class ExecutionState: EvaluationHost {
   @exclusivity(unchecked) var touched: KeySet?
   /// The rows of system relations by who reads them, who may be a join or a subquery that begins anew for every row.
   private var systemRows: [ObjectIdentifier: SystemReading] = [:]
+  /// Of the rows that were read again under their locks, by the slots of their keys: another scan of the table shows the old ones.
+  private(set) var newerVersions: [FrameSlot: [[UInt8]: Version]] = [:]
   var steady = SteadySources()
   /// Executions so far: tells operators that are opened again whether it is the same one.
   @exclusivity(unchecked) private(set) var generation = 0
@@ -257,8 +259,20 @@ final class ExecutionState: EvaluationHost {
     for subplan in subplans { subplan.close() }
     for common in commons { common.forget() }
     if !systemRows.isEmpty { systemRows = [:] }
+    if !newerVersions.isEmpty { newerVersions = [:] }
     if !checks.queue.isEmpty { _ = checks.take() }
     checks.queue.events = nil
+  }
+
+  /// A locked row as it is now, which takes the place of the one whose key is in `slot`; until the next call on the transaction.
+  func latestRow(_ key: Bytes, for slot: FrameSlot) throws(SQLError) -> UnsafeRawBufferPointer? {
+    unsafe try sqlErrors { () throws(TransactionError) in
+      // First the version: under a lock for key share the row may change again, and must not seem newer than it is.
+      if plan.readsRowVersions, let version = unsafe try transaction.newerVersion(of: key.buffer) {
+        newerVersions[slot, default: [:]][key.array] = version
+      }
+      return unsafe try transaction.getLatest(key.buffer)
+    }
   }
 
   func reading(of scan: SystemScan, for source: RowSource) -> SystemReading {

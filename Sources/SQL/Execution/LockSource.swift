@@ -62,11 +62,7 @@ final class LockSource: EvaluatingSource {
           try sqlErrors { () throws(TransactionError) in try transaction.needNewerSnapshot(for: key.array) }
         case .changed:
           guard try follow(target) else { continue rows }
-          guard
-            let latest = unsafe try sqlErrors({ () throws(TransactionError) in
-              unsafe try transaction.getLatest(key.bytes.buffer)
-            })
-          else { continue rows }
+          guard let latest = unsafe try state.latestRow(key.bytes, for: target.keySlot) else { continue rows }
           isChanged = true
           let row = arena.copy(unsafe Bytes(latest))
           guard let shape = shapes[place][UInt32(bigEndian: key.bytes.load(1, as: UInt32.self))] else { continue rows }

@@ -470,11 +470,9 @@ final class ModificationRunner {
         .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
         hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
     }
-    let transaction = unsafe state.transaction!
-    let latest = unsafe try sqlErrors { () throws(TransactionError) in
-      unsafe try transaction.getLatest(key.bytes.buffer)
+    guard let latest = unsafe try state.latestRow(key.bytes, for: planned.bound.keySlot) else {
+      throw IndexEntry.damaged()
     }
-    guard let latest = unsafe latest else { throw IndexEntry.damaged() }
     if state.isViewed { lockedRow = unsafe Array(latest) }
     try loadOld(unsafe Bytes(latest))
     show(old, at: base)
@@ -584,10 +582,7 @@ final class ModificationRunner {
       unsafe key.append(now)
       try findMember()
     }
-    let latest = unsafe try sqlErrors { () throws(TransactionError) in
-      unsafe try transaction.getLatest(key.bytes.buffer)
-    }
-    guard let latest = unsafe latest else { return false }
+    guard let latest = unsafe try state.latestRow(key.bytes, for: planned.bound.keySlot) else { return false }
     if state.isViewed { lockedRow = unsafe Array(latest) }
     try loadOld(unsafe Bytes(latest))
     show(old, at: base)

@@ -289,6 +289,8 @@ package struct PlannedStatement: Sendable {
   package var comparesParameters = false
   /// The tables of FOR UPDATE and its kin.
   package var tablesOfLocks: [ObjectID] = []
+  /// Whether it names `xmin` or `synod_version`.
+  package var readsRowVersions = false
 }
 
 extension PhysicalOperator {

@@ -25,8 +25,10 @@ extension Planner {
     return sample
   }
 
-  /// The fraction of rows that satisfy all of `conditions`, where no sample tells. Two ends of an interval are mostly near each
-  /// other (`x BETWEEN y AND y + 1`, `BETWEEN $1 AND $2`): PostgreSQL's guess is one row in 200.
+  /// Two ends of an interval are mostly near each other (`x BETWEEN y AND y + 1`, `BETWEEN $1 AND $2`): PostgreSQL's guess.
+  static let betweenEnds = 0.005
+
+  /// The fraction of rows that satisfy all of `conditions`, where no sample tells.
   func selectivity(together conditions: [TypedExpression]) -> Double {
     var product = 1.0
     var ends: [(subject: TypedExpression, isLower: Bool)] = []
@@ -35,7 +37,7 @@ extension Planner {
       guard let (subject, isLower) = end(condition) else { continue }
       // Among thousands of conditions only those nearby are looked at.
       if let other = ends.suffix(64).firstIndex(where: { $0.isLower != isLower && $0.subject.isSame(as: subject) }) {
-        product *= 0.005 / (0.33 * 0.33)
+        product *= Self.betweenEnds / (0.33 * 0.33)
         ends.remove(at: other)
       } else {
         ends.append((subject, isLower))

@@ -188,7 +188,7 @@ final class Planner {
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
       routineVolatility: binder.routineVolatility,
-      comparesParameters: comparesParameters, tablesOfLocks: tablesOfLocks)
+      comparesParameters: comparesParameters, tablesOfLocks: tablesOfLocks, readsRowVersions: binder.readsRowVersions)
   }
 
   func planned(_ modification: BoundModification) -> PlannedModification {
@@ -226,10 +226,19 @@ final class Planner {
     if binder.catalog.triggers[table.id] != nil || binder.catalog.hasMembers(table) { return table.live.map(\.place) }
     var places: Set<Int> = []
     for index in table.secondaryIndexes {
-      if index.predicate != nil || index.keys.contains(where: { $0.column == nil }) {
-        return table.columns.map(\.place)
+      guard index.predicate != nil || index.keys.contains(where: { $0.column == nil }) else {
+        for key in index.keys { places.insert(key.column! - 1) }
+        continue
       }
-      for key in index.keys { places.insert(key.column! - 1) }
+      let scan = TableScan(table: table, base: 0, alias: table.name)
+      var parts = index.keys.map { expression(of: $0, scan) }
+      if let predicate = index.predicate {
+        parts.append(try? binder.rowCondition(predicate.tree, table, .indexPredicate))
+      }
+      for part in parts {
+        guard let part else { return table.columns.map(\.place) }
+        places.formUnion(self.places(slots(part), scan))
+      }
     }
     for reference in binder.catalog.references(to: table) {
       places.formUnion(reference.key.referencedColumns.map { $0 - 1 })

@@ -27,7 +27,7 @@ enum ParameterValues {
 struct Replanning {
   private let shape: Int
   private let isAlways: Bool
-  /// It is only for what intervals of parameters may hold, which is a guess, and mostly too high.
+  /// It is only for what intervals of parameters may hold, which is a guess.
   let isForIntervals: Bool
   private var pause = 0
   private var waited = 0
@@ -41,14 +41,28 @@ struct Replanning {
     var (cost, read, most, tables) = (0.0, 0.0, 0.0, 0.0)
     var interval = 0.0
     for root in plan.roots {
-      var sortsForFew = false
-      root.visit { if case .topN = $0.kind { sortsForFew = true } }
+      var (sortsForFew, isLimited, joins) = (false, false, false)
+      root.visit { node in
+        switch node.kind {
+        case .topN: sortsForFew = true
+        case .limit: isLimited = true
+        default: joins = joins || node.kind.inputs.count > 1
+        }
+      }
       cost += root.cost
       root.visit { node in
         guard case .scan(let scan) = node.kind else { return }
         tables += 1
         guard scan.path.lower == nil, scan.path.upper == nil else {
-          if sortsForFew || scan.filter?.hasParameter == true { interval = max(interval, node.cost) }
+          let wide = Self.costIfWide(scan.path, node.cost)
+          let isFiltered = scan.filter?.hasParameter == true || scan.entryFilter?.hasParameter == true
+          if sortsForFew || isFiltered { interval = max(interval, wide) }
+          // Many rows are better read in their table's order, and joined by hash.
+          if joins || scan.path.index != nil && !scan.path.isIndexOnly,
+            scan.path.conditions.contains(where: \.hasParameter), !isLimited
+          {
+            interval = max(interval, wide / 10)
+          }
           return
         }
         if !scan.path.hasBounds || scan.filter?.hasParameter == true { read += node.cost }
@@ -62,6 +76,12 @@ struct Replanning {
     guard !isForIntervals || interval > 3 * planning else { return nil }
     shape = plan.shape
     isAlways = cost > 50 * planning
+  }
+
+  /// A scan's cost, if two parameters that are taken to be near each other are not.
+  private static func costIfWide(_ path: AccessPath, _ cost: Double) -> Double {
+    guard path.lower != nil, path.upper != nil, path.conditions.contains(where: \.hasParameter) else { return cost }
+    return max(cost, (cost - Planner.Cost.seek) / Planner.betweenEnds)
   }
 
   /// Whether this execution is planned for its values.

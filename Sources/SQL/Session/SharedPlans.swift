@@ -137,7 +137,8 @@ extension SQLSession {
     prepared.shared = plan
     sharedPlans.runs += 1
     prepared.plannedSettings = settings.meaning
-    return (runner, values)
+    guard runner.replanning != nil else { return (runner, values) }
+    return (try self.runner(plan.statement, inPlaceOf: runner, .given(values), nil), values)
   }
 
   private func values(_ constants: [StatementPattern.Constant], as types: [SQLType]) -> [Datum]? {

@@ -26,8 +26,17 @@ extension EtcdGateway {
       told = ([("ID", .integer(id)), ("TTL", .integer(left))], revision)
     case "kv/range" where asked.bool("serializable") && asked.integer("revision") == 0 && !parts.node.isAlone:
       told = try await rangeHere(asked, login, parts)
-    case "kv/put" where !["prev_kv", "ignore_value", "ignore_lease"].contains(where: asked.has):
+    case "kv/put" where asked.isPlainPut:
       told = ([], try await put(asked, login, parts))
+    case "kv/txn":
+      told = try await ask(login, parts, isRepeatable: method.isRepeatable) { session in
+        if let swap = EtcdSwap(asked), !self.turns.isContended(swap.key) {
+          var keys = EtcdKeys(session)
+          let revision = try await parts.hub.echo(keys.transaction) { try await keys.swap(swap) }
+          if revision > 0 { return (EtcdKeys.swapped(revision), revision) }
+        }
+        return try await self.run(method, asked, session)
+      }
     case "cluster/member/remove":
       let done = try await ask(login, parts, isRepeatable: false) { session in
         try await self.run(method, asked, session)

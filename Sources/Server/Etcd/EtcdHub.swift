@@ -154,16 +154,16 @@ final class EtcdHub: Sendable {
     wakeWaiters()
   }
 
-  /// Runs `put`, which is this transaction, and returns its version.
-  func echo(_ transaction: Int64, _ put: () async throws -> EtcdPair) async rethrows -> Int64 {
-    guard wantsEchoes.load(ordering: .relaxed) else { return try await put().modified }
+  /// Runs `put`, which is this transaction, and returns its version; 0 if it has put nothing.
+  func echo(_ transaction: Int64, _ put: () async throws -> EtcdPair?) async rethrows -> Int64 {
+    guard wantsEchoes.load(ordering: .relaxed) else { return try await put()?.modified ?? 0 }
     var done: (version: Int64, event: EtcdEvent)?
     echoes.withLock { $0.expect(transaction) }
     defer {
       echoes.withLock { $0.settle(transaction, done) }
       ring()
     }
-    let pair = try await put()
+    guard let pair = try await put() else { return 0 }
     if pair.modified > 0 { done = (pair.modified, EtcdEvent(pair)) }
     return pair.modified
   }

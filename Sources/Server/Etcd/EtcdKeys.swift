@@ -184,8 +184,22 @@ struct EtcdKeys {
   private func put(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws
     -> EtcdPair
   {
+    guard let pair = try await write(statement, key, value, lease) else { throw EtcdError.leaseNotFound }
+    return pair
+  }
+
+  /// Nil where the key is not as expected.
+  mutating func swap(_ swap: EtcdSwap) async throws -> EtcdPair? {
+    var statement = putting(swap.text, swap.key, swap.value, 0)
+    if let expected = swap.expected { statement.parameters.append(expected) }
+    return try await write(statement, swap.key, swap.value, 0)
+  }
+
+  private func write(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws
+    -> EtcdPair?
+  {
     let done = try await session.run([statement])[0]
-    guard !done.rows.isEmpty else { throw EtcdError.leaseNotFound }
+    guard !done.rows.isEmpty else { return nil }
     return EtcdPair(
       key: key, value: value, created: done.integer(0, 0) ?? 0, modified: done.version ?? 0,
       version: done.integer(0, 1) ?? 0, lease: lease)
@@ -207,12 +221,18 @@ struct EtcdKeys {
     ofPutting: "SELECT $1, $2, 1, id FROM (SELECT id FROM etcd.lease WHERE id = $3 FOR SHARE) held")
 
   private static func text(ofPutting row: String) -> String {
+    text(
+      telling: """
+        INSERT INTO etcd.kv AS k (key, value, version, lease) \(row)
+        ON CONFLICT (key) DO UPDATE SET value = excluded.value, lease = excluded.lease, version = k.version + 1,
+          created = coalesce(k.created, k.synod_version)
+        """)
+  }
+
+  /// A statement that writes a key, with its event.
+  static func text(telling write: String) -> String {
     """
-    WITH put AS (
-      INSERT INTO etcd.kv AS k (key, value, version, lease) \(row)
-      ON CONFLICT (key) DO UPDATE SET value = excluded.value, lease = excluded.lease, version = k.version + 1,
-        created = coalesce(k.created, k.synod_version)
-      RETURNING *)
+    WITH put AS (\(write) RETURNING *)
     INSERT INTO etcd.event (transaction, number, key, value, created, version, lease)
     SELECT $4, $5, key, value, created, version, lease FROM put
     RETURNING created, version, pg_notify('etcd', transaction::text)

@@ -174,7 +174,13 @@ extension EtcdKeys {
   {
     let succeeded = outcomes.popFirst() ?? false
     let answers = try await run(request.messages(succeeded ? "success" : "failure"), &outcomes)
-    return { revision in
+    return Self.answer(succeeded: succeeded, answers)
+  }
+
+  static let swapped = answer(succeeded: true, [("response_put", .putResponse, { _ in [] })])
+
+  private static func answer(succeeded: Bool, _ answers: [Part]) -> EtcdAnswer {
+    { revision in
       let header = EtcdMessage(.header, [("revision", .integer(revision))])
       let responses = answers.map { name, type, answer in
         let response = EtcdMessage(type, [("header", .message(header))] + answer(revision))
@@ -201,13 +207,7 @@ extension EtcdKeys {
       default: own != wanted
       }
     }
-    let (value, number) = (
-      target == "VALUE" ? comparison.bytes("value") : [],
-      target == "VALUE"
-        ? 0
-        : comparison.integer(
-          ["VERSION": "version", "CREATE": "create_revision", "MOD": "mod_revision"][target] ?? "lease")
-    )
+    let (value, number) = (comparison.bytes("value"), comparison.comparedNumber)
     return pairs.allSatisfy { pair in
       switch target {
       case "VERSION": isSo(pair.version, number)
