@@ -12,7 +12,9 @@ final class Connection {
   /// The handles of its statements.
   private var statements: Set<Handle> = []
   /// Rows that the last statement which changes any has changed.
-  var changes: Int64 = 0
+  private(set) var changes: Int64 = 0
+  /// Mostly the next one, too, which then need not be read.
+  private var lastTag = ""
 
   /// A statement that was ended while the connection was at work: its plan belongs to the session.
   ///
@@ -94,6 +96,8 @@ final class Connection {
 
   /// Notes the number of changed rows that a command tag tells.
   func note(_ tag: String) {
+    guard tag != lastTag else { return }
+    lastTag = tag
     let words = tag.split(separator: " ")
     guard words.count > 1, ["INSERT", "UPDATE", "DELETE", "MERGE", "COPY"].contains(words[0]) else { return }
     changes = words.last.flatMap { Int64($0) } ?? changes

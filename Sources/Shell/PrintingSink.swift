@@ -3,7 +3,7 @@ import Synod
 /// Writes a statement's results as the shell's settings say.
 final class PrintingSink: ResultHandler {
   private unowned let shell: Shell
-  private let copySource: (any LineSource)?
+  private var inline: InlineRows
   private var writer: (any ResultWriter)?
   private var buffer: OutputBuffer
   private var rows = 0
@@ -11,7 +11,7 @@ final class PrintingSink: ResultHandler {
 
   init(shell: Shell, copySource: (any LineSource)?) {
     self.shell = shell
-    self.copySource = copySource
+    inline = InlineRows(copySource)
     let target = shell.outputOnce ?? shell.output
     buffer = OutputBuffer { target.write($0) }
   }
@@ -58,12 +58,7 @@ final class PrintingSink: ResultHandler {
 
   func copyOut(_ bytes: [UInt8]) { buffer.write(bytes) }
 
-  func copyIn() throws(DatabaseError) -> [UInt8]? {
-    // As in psql, the data follows the statement and ends with `\.` on a line of its own.
-    guard let line = copySource?.nextLine() else { return nil }
-    if line == [0x5C, 0x2E] || line == [0x5C, 0x2E, 0x0D] { return nil }
-    return line + [0x0A]
-  }
+  func copyIn() throws(DatabaseError) -> [UInt8]? { inline.next() }
 
   /// Ends a result that a failure cut short, so that what was written stays well formed.
   func abandon() {
@@ -71,7 +66,10 @@ final class PrintingSink: ResultHandler {
     endResult()
   }
 
-  func finish() { buffer.flush() }
+  func finish() {
+    buffer.flush()
+    inline.skipRest()
+  }
 
   private func endResult() {
     writer?.end(to: &buffer)

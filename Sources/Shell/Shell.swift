@@ -113,18 +113,20 @@ package final class Shell {
       pending = outer
       scriptDepth -= 1
     }
-    var number = 0
+    let lines = CountedLines(lines)
     while !wantsToQuit, let bytes = lines.nextLine() {
-      number += 1
-      let line = String(decoding: bytes, as: UTF8.self)
-      // What decoding had to replace must not be stored as if it had been said.
-      if line.utf8.count != bytes.count || !line.utf8.elementsEqual(bytes) { hasBadText = true }
-      take(line, from: Place(file: name, line: number, source: lines))
+      let valid = String(validating: bytes, as: UTF8.self)
+      // What decoding has to replace must not be stored as if it had been said.
+      if valid == nil { hasBadText = true }
+      let line = valid ?? String(decoding: bytes, as: UTF8.self)
+      take(line, from: Place(file: name, line: lines.count, source: lines))
       if pending.isEmpty { hasBadText = false }
       if shouldStop { return }
     }
     // A last statement without its semicolon is run, as sqlite3 and psql -c do.
-    if !wantsToQuit, let rest = pending.finish() { execute(rest, from: Place(file: name, line: number, source: lines)) }
+    if !wantsToQuit, let rest = pending.finish() {
+      execute(rest, from: Place(file: name, line: lines.count, source: lines))
+    }
   }
 
   /// Runs the commands and statements in a file.
@@ -142,7 +144,7 @@ package final class Shell {
   /// Ends the output and the connection; false where closing failed, which was reported.
   package func close() -> Bool {
     output.close()
-    let failed = output.failureText ?? OutputTarget.standardOutput.failureText
+    let failed = outputOnce?.failureText ?? output.failureText ?? OutputTarget.standardOutput.failureText
     if let failed { complain("cannot write the output: \(failed)") }
     do throws(DatabaseError) {
       try connection.close()
@@ -192,7 +194,7 @@ package final class Shell {
 
   /// A statement's line that ends with `\g`, `\gx` or `\watch`: its text with a semicolon, and the command.
   static func splitCommand(_ line: String) -> (text: String, command: String?) {
-    guard let mark = line.lastIndex(of: "\\") else { return (line, nil) }
+    guard let mark = line.contains(bytes: "\\") ? line.lastIndex(of: "\\") : nil else { return (line, nil) }
     let command = line[mark...].trimmingSuffix { $0.isWhitespace }
     guard ["\\g", "\\gx", "\\watch"].contains(String(command.prefix { $0 != " " })) else { return (line, nil) }
     return (line[..<mark] + ";", String(command))
@@ -237,10 +239,13 @@ package final class Shell {
     watch.end()
     sink.finish()
     if settings.timer { writeError(timing.description + "\n") }
-    if outputOnce != nil {
-      outputOnce?.close()
-      outputOnce = nil
-    }
+    end(outputOnce.take())
+  }
+
+  /// Closes where results went, and says so if a file has not taken them all.
+  func end(_ target: OutputTarget?) {
+    target?.close()
+    if case .file(let file) = target, let failure = file.failureText { complain("cannot write the output: \(failure)") }
   }
 
   /// Whether EXPLAIN says something about the statement.

@@ -48,6 +48,20 @@ import Testing
     }
   }
 
+  /// More of both than sockets hold.
+  @Test func noticesDoNotCutACopyShort() throws {
+    let scratch = Scratch()
+    let server = try Server(scratch)
+    defer { _ = server.stop() }
+    let outcome = try Synod.run([
+      server.url, "CREATE TABLE t (s text)",
+      "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE '%', new.s; RETURN new; END$$",
+      "CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()",
+      "\\copy t from program 'seq -f %01000g 20000'", "SELECT count(*), min(length(s)) FROM t",
+    ])
+    #expect(outcome.output == "20000|1000\n")
+  }
+
   @Test func theSameVerbsOverTheNetwork() throws {
     let scratch = Scratch()
     let server = try Server(scratch)

@@ -11,6 +11,27 @@ import Testing
     return outcome
   }
 
+  @Test(arguments: ["COPY t FROM stdin;", "\\copy t from stdin"])
+  func rowsBehindABadOneAreNoStatements(_ copy: String) throws {
+    let outcome = try run(
+      "CREATE TABLE t (n int);\n\(copy)\n1\nbad\n;DROP TABLE t;\nit's\n\\.\nSELECT count(*) FROM t;\nSELECT nothing;",
+      status: 1)
+    #expect(outcome.output == "0\n")
+    #expect(outcome.errors.contains("stdin:9: "), "\(outcome.errors)")
+  }
+
+  @Test(arguments: [
+    "\\copy t from program 'echo 2; exit 3'", "\\copy t to program 'cat >/dev/null; exit 3'", "\\copy t to '/dev/full'",
+    ".output /dev/full\n.dump\n.output", ".once /dev/full\nTABLE t;",
+  ])
+  func failedFilesAndProgramsAreErrors(_ commands: String) throws {
+    #expect(try run("CREATE TABLE t AS SELECT 1 n;\n\(commands)\nTABLE t;", status: 1).output == "1\n")
+  }
+
+  @Test func copyLeavesTheOutputOpen() throws {
+    #expect(try run("\\o |cat\n\\copy (SELECT 1) to stdout\nSELECT 2;").output == "1\n2\n")
+  }
+
   @Test func copyMovesFilesBothWays() throws {
     let file = scratch.path + "/it's.csv"
     try "1,one\n2,\"t,wo\"\n".write(toFile: file, atomically: true, encoding: .utf8)

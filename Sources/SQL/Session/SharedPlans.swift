@@ -101,7 +101,7 @@ extension SQLSession {
   /// The runner of the statement's pattern, and its constants as parameters; nil if it is to be planned itself.
   func sharedRunner(_ prepared: PreparedStatement) throws(SQLError) -> (runner: StatementRunner, values: [Datum])? {
     let isDynamic = !prepared.isSimple
-    guard let pattern = prepared.pattern, prepared.runner == nil, localCatalog == nil,
+    guard let pattern = prepared.pattern, prepared.runner == nil,
       let plan = isDynamic
         ? dynamicPlans.plan(for: pattern, text: prepared.text) : sharedPlans.plan(for: pattern, text: prepared.text)
     else { return nil }

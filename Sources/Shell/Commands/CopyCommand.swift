@@ -86,61 +86,54 @@ struct CopyCommand {
     switch (isFrom, peer) {
     case (true, .file(let path)): sink = CopySink(source: try FileLines(path: path))
     case (true, .program(let command)): sink = CopySink(source: try CommandLines(command: command))
-    case (true, .standard): sink = CopySink(source: place?.source ?? StandardInput(), endsAtMark: true)
+    case (true, .standard): sink = CopySink(inline: place?.source ?? StandardInput())
     case (false, .file(let path)):
       sink = CopySink(target: path == "stdout" ? try OutputTarget.named("./stdout") : try OutputTarget.named(path))
     case (false, .program(let command)): sink = CopySink(target: try OutputTarget.named("|" + command))
     case (false, .standard): sink = CopySink(target: shell.outputOnce ?? shell.output)
     }
     do {
+      defer { sink.finish() }
       try shell.connection.execute(statement, into: sink)
-    } catch {
-      sink.close()
-      throw error
     }
-    sink.close()
-    if let problem = sink.problem { throw ShellProblem(problem) }
+    if case .program = peer, let failure = sink.target?.close() { throw ShellProblem(failure) }
+    if let failure = sink.target?.failureText { throw ShellProblem("cannot write: \(failure)") }
     if shell.isInteractive || shell.settings.showsChanges { shell.write(sink.tag + "\n") }
   }
 }
 
 /// Moves COPY's data between the connection and a file, a command or the shell's own input and output.
 private final class CopySink: ResultHandler {
-  private let source: (any LineSource)?
-  private let target: OutputTarget?
-  private let endsAtMark: Bool
+  private let source: DescriptorLines?
+  private var inline: InlineRows
+  let target: OutputTarget?
+  private var buffer: OutputBuffer
   private(set) var tag = ""
-  var problem: String? { target?.failureText.map { "cannot write: \($0)" } }
 
-  init(source: any LineSource, endsAtMark: Bool = false) {
+  init(source: DescriptorLines? = nil, inline: (any LineSource)? = nil, target: OutputTarget? = nil) {
     self.source = source
-    target = nil
-    self.endsAtMark = endsAtMark
-  }
-
-  init(target: OutputTarget) {
-    source = nil
+    self.inline = InlineRows(inline)
     self.target = target
-    endsAtMark = false
+    buffer = OutputBuffer { target?.write($0) }
   }
 
-  func close() { target?.close() }
+  func finish() {
+    buffer.flush()
+    inline.skipRest()
+  }
+
   func completed(_ tag: String) { self.tag = tag }
   func notice(_ severity: String, _ notice: DatabaseError) {
     FileHandleOutput.standardError.write([UInt8]("\(severity):  \(notice.message)\n".utf8))
   }
-  func copyOut(_ bytes: [UInt8]) { target?.write(bytes) }
-  func copyIn() throws(DatabaseError) -> [UInt8]? {
-    guard endsAtMark else { return source?.nextBytes() }
-    guard let line = source?.nextLine(), line != [0x5C, 0x2E], line != [0x5C, 0x2E, 0x0D] else { return nil }
-    return line + [0x0A]
-  }
+  func copyOut(_ bytes: [UInt8]) { buffer.write(bytes) }
+  func copyIn() throws(DatabaseError) -> [UInt8]? { if let source { try source.nextBytes() } else { inline.next() } }
 }
 
 /// What a command writes.
 @safe
 final class CommandLines: DescriptorLines {
-  private let stream: UnsafeMutablePointer<FILE>
+  private var stream: UnsafeMutablePointer<FILE>?
 
   init(command: String) throws(ShellProblem) {
     guard let stream = unsafe popen(command, "re") else { throw ShellProblem("cannot run \"\(command)\"") }
@@ -148,5 +141,12 @@ final class CommandLines: DescriptorLines {
     super.init(descriptor: unsafe fileno(stream))
   }
 
-  deinit { unsafe pclose(stream) }
+  deinit { if let stream = unsafe stream { unsafe pclose(stream) } }
+
+  /// What a command wrote before it failed is not all the data.
+  override func nextBytes() throws(DatabaseError) -> [UInt8]? {
+    if let bytes = try super.nextBytes() { return bytes }
+    guard let open = unsafe stream.take(), let failure = commandFailure(unsafe pclose(open)) else { return nil }
+    throw DatabaseError(sqlState: "38000", message: failure)
+  }
 }

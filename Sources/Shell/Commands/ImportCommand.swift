@@ -42,7 +42,7 @@ struct ImportCommand {
 
   func run(_ shell: Shell) throws {
     let file = try FileLines(path: path)
-    guard try !shell.objects([.table], matching: nil).contains(where: { $0.name == table }) else {
+    guard try !SchemaReader(shell.connection).names(of: [.table]).contains(table) else {
       return try load(file, passing: skip, shell)
     }
     // The table and its rows come together or not at all.
@@ -117,7 +117,7 @@ private final class ImportSink: ResultHandler {
 
   func completed(_ tag: String) { self.tag = tag }
   func copyIn() throws(DatabaseError) -> [UInt8]? {
-    let piece = file.nextBytes()
+    let piece = try file.nextBytes()
     progress.advance(by: piece?.count ?? 0)
     return piece
   }

@@ -36,11 +36,12 @@ extension Shell {
     ) {
       shell, invocation in
       let target = try OutputTarget.named(invocation.arguments.first ?? "")
-      shell.output.close()
+      shell.end(shell.output)
       shell.output = target
     },
     MetaCommand(".once", usage: "FILE | '|PROGRAM'", "Send the next result to a file or a program") {
       shell, invocation in
+      shell.end(shell.outputOnce.take())
       shell.outputOnce = try OutputTarget.named(invocation.argument(0, "a file or a program"))
     },
     MetaCommand(".print", "\\echo", usage: "TEXT …", "Write the text") { shell, invocation in

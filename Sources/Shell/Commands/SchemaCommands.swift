@@ -6,7 +6,9 @@ extension Shell {
     MetaCommand(".tables", "\\dt", usage: "[PATTERN]", "The tables and views; * and ? stand for any text or character")
     {
       shell, invocation in
-      let names = try shell.objects([.table, .view], matching: invocation.arguments.first).map(\.name)
+      let names = try SchemaReader(shell.connection).names(of: [.table, .view]).filter {
+        matches($0, invocation.arguments.first ?? "*")
+      }
       if !names.isEmpty { shell.write(columns(names, width: shell.options.terminalWidth ?? 80) + "\n") }
     },
     MetaCommand(".indexes", ".indices", "\\di", usage: "[TABLE]", "The indexes, or those of one table") {
@@ -17,14 +19,14 @@ extension Shell {
     },
     MetaCommand(".schema", usage: "[PATTERN]", "The statements that create what is there") { shell, invocation in
       let pattern = invocation.arguments.first
-      for object in try shell.connection.schemaObjects()
+      for object in try shell.connection.schemaObjects(matching: pattern)
       where pattern == nil || matches(object.name, pattern!) || (object.table.map({ matches($0, pattern!) }) ?? false) {
         shell.write(object.definition + ";\n")
         for statement in object.attachments.map(\.statement) + object.laterStatements { shell.write(statement + ";\n") }
       }
     },
     MetaCommand("\\d", usage: "[PATTERN]", "What is there, or one table, index or view") { shell, invocation in
-      let objects = try shell.connection.schemaObjects()
+      let objects = try shell.connection.schemaObjects(matching: invocation.arguments.first)
       guard let name = invocation.arguments.first else {
         let rows = objects.filter { $0.kind != .index }.map { [$0.name, $0.kind.rawValue] as [String?] }
         return shell.writeTable(["Name", "Type"], rows)
@@ -38,7 +40,7 @@ extension Shell {
       }
     },
     MetaCommand("\\dv", usage: "", "The views") { shell, _ in
-      for view in try shell.objects([.view], matching: nil) { shell.write(view.name + "\n") }
+      for name in try SchemaReader(shell.connection).names(of: [.view]) { shell.write(name + "\n") }
     },
     MetaCommand("\\ds", usage: "", "The sequences") { shell, _ in
       for sequence in try shell.objects([.sequence], matching: nil) { shell.write(sequence.name + "\n") }
@@ -46,8 +48,10 @@ extension Shell {
   ]
 
   func objects(_ kinds: Set<SchemaObject.Kind>, matching pattern: String?) throws(DatabaseError) -> [SchemaObject] {
-    try connection.schemaObjects().filter { kinds.contains($0.kind) && (pattern == nil || matches($0.name, pattern!)) }
-      .sorted { $0.name < $1.name }
+    try connection.schemaObjects(matching: pattern).filter {
+      kinds.contains($0.kind) && (pattern == nil || matches($0.name, pattern!))
+    }
+    .sorted { $0.name < $1.name }
   }
 
   /// Writes rows of the shell's own in the mode in force.

@@ -30,7 +30,7 @@ final class Conversation {
     // The shell's own questions show no notices: what was said waits for the next statement.
     defer { if !(sink is Collector) { tellWhatWasHeard() } }
     do throws(StreamProblem) {
-      while try turn() {}
+      while try take(link.session.next()) {}
     } catch {
       link.isOver = true
       // What the server said last, if it said something, tells more than how the socket ended.
@@ -51,8 +51,8 @@ final class Conversation {
   }
 
   /// Takes one event; false once the server is ready for more.
-  private func turn() throws(StreamProblem) -> Bool {
-    switch link.session.next() {
+  private func take(_ event: ClientSession.Event) throws(StreamProblem) -> Bool {
+    switch event {
     case .read:
       // Where sending fails, there may still be the server's last words to read.
       try? link.send()
@@ -67,7 +67,7 @@ final class Conversation {
     case .notification(let process, let channel, let payload):
       let text = payload.isEmpty ? "" : " with payload \"\(payload)\""
       link.unheard.append("\"\(channel)\"\(text) received from process \(process)")
-    case .copyIn: feed()
+    case .copyIn: return try feed()
     case .copyData(let slice): sink.copyOut(link.session.input.buffer.array(of: slice))
     case .disconnect(let report):
       failure = failure ?? report.map { DatabaseError($0) }
@@ -77,33 +77,56 @@ final class Conversation {
     return true
   }
 
-  /// Sends COPY's data in pieces, and stops early where the server has already refused it.
-  private func feed() {
-    do throws(DatabaseError) {
-      while let piece = try sink.copyIn() {
-        do throws(WireError) {
-          var rest = piece[...]
-          while !rest.isEmpty {
-            let part = Array(rest.prefix(1 << 20))
-            unsafe try link.session.copyData(part.span.bytes)
-            rest = rest.dropFirst(part.count)
-          }
-        } catch { throw DatabaseError(error) }
-        if link.session.output.count >= 1 << 16 {
-          try? link.send()
-          guard !link.stream.hasInput else {
-            // Refused already. What is left of the data is passed over: it is not the next statement.
-            while try sink.copyIn() != nil {}
-            break
-          }
+  /// So little that a socket which has room takes it without waiting: the server may be waiting to send notices.
+  private static let partSizeBytes = 8 << 10
+
+  /// Sends COPY's data, unless the server refuses it. False once the server is ready for more.
+  private func feed() throws(StreamProblem) -> Bool {
+    var rest: ArraySlice<UInt8> = []
+    while true {
+      let isLast = !addData(&rest)
+      while !link.stream.awaitRoom() {
+        guard try link.receive() else { throw Self.ended }
+        guard try takeReceived() else {
+          link.session.output.removeAll()
+          return false
         }
       }
-      link.session.copyDone()
+      // Where sending fails, there may still be the server's last words to read.
+      guard (try? link.send()) != nil, !isLast else { return true }
+    }
+  }
+
+  private func takeReceived() throws(StreamProblem) -> Bool {
+    while true {
+      let event = link.session.next()
+      if case .read = event { return true }
+      guard try take(event) else { return false }
+    }
+  }
+
+  /// Has the session say the next part; false if it has said that there is no more.
+  private func addData(_ rest: inout ArraySlice<UInt8>) -> Bool {
+    do throws(DatabaseError) {
+      if let failure { throw failure }
+      while link.session.output.count < Self.partSizeBytes {
+        if rest.isEmpty {
+          guard let piece = try sink.copyIn() else {
+            link.session.copyDone()
+            return false
+          }
+          rest = piece[...]
+        }
+        let part = Array(rest.prefix(Self.partSizeBytes))
+        do throws(WireError) { unsafe try link.session.copyData(part.span.bytes) } catch { throw DatabaseError(error) }
+        rest = rest.dropFirst(part.count)
+      }
+      return true
     } catch {
       link.session.copyFail(error.message)
-      failure = failure ?? error
+      failure = error
+      return false
     }
-    try? link.send()
   }
 
   private func texts(_ values: WireValues) -> [String?] {

@@ -15,8 +15,9 @@ package final class RemoteConnection: ShellConnection {
   private(set) var link: ServerLink?
   private let reconnects: Bool
   private let askPassword: (_ user: String) -> String?
-  /// The level that the prompt shows; asked for after each statement that may have changed it.
+  /// The level that the prompt shows; asked for anew where a statement may have changed it.
   private var level = IsolationLevel.readCommitted
+  private var isLevelKnown = false
 
   /// What `cancel` needs to know, for the thread of signals.
   private struct CancelTarget: Sendable {
@@ -58,7 +59,7 @@ package final class RemoteConnection: ShellConnection {
             continue
           }
           adopt(candidate)
-          refreshIsolation()
+          isLevelKnown = false
           return
         } catch {
           // Who is refused by one is not to try his luck with the next.
@@ -139,7 +140,7 @@ package final class RemoteConnection: ShellConnection {
   // MARK: Statements
 
   package func execute(_ sql: String, into sink: any ResultHandler) throws(DatabaseError) {
-    guard !sql.utf8.contains(0) else {
+    guard !sql.contains(bytes: "\0") else {
       throw DatabaseError(sqlState: "22021", message: "invalid byte sequence for encoding \"UTF8\": 0x00")
     }
     if reconnects, let old = link, old.session.transaction == .idle, old.hasEnded {
@@ -159,7 +160,7 @@ package final class RemoteConnection: ShellConnection {
       try connect()
     }
     guard let link else { return }
-    defer { if self.link != nil, Self.mayChangeIsolation(sql) { refreshIsolation() } }
+    if isLevelKnown, Self.mayChangeIsolation(sql) { isLevelKnown = false }
     do throws(DatabaseError) { try Conversation(link, sink).run(sql) } catch {
       guard link.isOver else { throw error }
       throw lost(error)
@@ -203,7 +204,7 @@ package final class RemoteConnection: ShellConnection {
   private static func mayChangeIsolation(_ sql: String) -> Bool {
     let word = sql.drop { $0.isWhitespace }.prefix { $0.isLetter }.lowercased()
     return ["set", "reset", "begin", "start", "commit", "end", "rollback", "abort", "discard", "select"].contains(word)
-      && (word != "select" || sql.contains("set_config"))
+      && (word != "select" || sql.contains(bytes: "set_config"))
   }
 
   package func cancel() {
@@ -240,7 +241,10 @@ package final class RemoteConnection: ShellConnection {
   // MARK: Isolation
 
   package var isolation: IsolationLevel {
-    get { level }
+    get {
+      if !isLevelKnown { refreshIsolation() }
+      return level
+    }
     set {
       _ = try? rows("SET default_transaction_isolation = '\(newValue.rawValue)'")
     }
@@ -251,7 +255,9 @@ package final class RemoteConnection: ShellConnection {
     let answer = Collector()
     let setting = transactionStatus == .idle ? "default_transaction_isolation" : "transaction_isolation"
     try? Conversation(link, answer).run("SHOW \(setting)")
-    if let word = answer.rows.first?.first, let found = IsolationLevel(name: word ?? "") { level = found }
+    if let word = answer.rows.first?.first, let found = IsolationLevel(name: word ?? "") {
+      (level, isLevelKnown) = (found, true)
+    }
   }
 
   // MARK: What there is

@@ -20,6 +20,7 @@ struct SchemaReader {
     var name: String
     var schema: String
     var isUnlogged: Bool
+    var isView: Bool { kind == "v" || kind == "m" }
     /// As a statement needs it.
     var qualifiedName: String { SchemaReader.qualified(name, schema) }
   }
@@ -35,8 +36,8 @@ struct SchemaReader {
     AND n.nspname NOT LIKE 'pg\\_temp%'
     """
 
-  func objects() throws(DatabaseError) -> [SchemaObject] {
-    let relations = try ask(
+  private func relations() throws(DatabaseError) -> [Relation] {
+    try ask(
       """
       SELECT c.oid, c.relkind, c.relname, n.nspname, c.relpersistence FROM pg_catalog.pg_class c \
       JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
@@ -48,9 +49,21 @@ struct SchemaReader {
       }
       return Relation(oid: oid, kind: kind, name: name, schema: schema, isUnlogged: row[4] == "u")
     }
-    let columns = Dictionary(grouping: try askForColumns(), by: { $0[0] ?? "" })
-    let constraints = Dictionary(grouping: try askForConstraints(), by: { $0[0] ?? "" })
-    let (free, identities) = try sequences(relations)
+  }
+
+  /// Of tables or views, in their order.
+  func names(of kinds: Set<SchemaObject.Kind>) throws(DatabaseError) -> [String] {
+    try relations().filter { $0.kind != "S" && kinds.contains($0.isView ? .view : .table) }.map(\.name).sorted()
+  }
+
+  /// - Parameter pattern: tables and views with other names are left out.
+  func objects(matching pattern: String? = nil) throws(DatabaseError) -> [SchemaObject] {
+    let all = try relations()
+    let relations = pattern.map { pattern in all.filter { matches($0.name, pattern) } } ?? all
+    let chosen = pattern == nil ? Self.ours : "c.oid = ANY ('{\(relations.map(\.oid).joined(separator: ","))}')"
+    let columns = Dictionary(grouping: try askForColumns(chosen), by: { $0[0] ?? "" })
+    let constraints = Dictionary(grouping: try askForConstraints(chosen), by: { $0[0] ?? "" })
+    let (free, identities) = try sequences(all)
     let keys = try partitionKeys()
     let attachments = try self.attachments()
     var objects = free
@@ -61,8 +74,9 @@ struct SchemaReader {
       objects.append(object)
     }
     objects += try indexes()
-    for relation in try inOrder(relations.filter { $0.kind == "v" || $0.kind == "m" }) {
-      objects.append(try view(relation, columns[relation.oid] ?? []))
+    let queries = Dictionary(grouping: try askForViews(chosen), by: { $0[3] ?? "" })
+    for relation in try inOrder(relations.filter(\.isView)) {
+      objects.append(view(relation, queries[relation.oid]?.first, columns[relation.oid] ?? []))
     }
     return objects
   }
@@ -98,25 +112,25 @@ struct SchemaReader {
     }
   }
 
-  private func askForColumns() throws(DatabaseError) -> [[String?]] {
+  private func askForColumns(_ chosen: String) throws(DatabaseError) -> [[String?]] {
     try ask(
       """
       SELECT a.attrelid, a.attname, pg_catalog.format_type(a.atttypid, a.atttypmod), a.attnotnull, a.attidentity, \
       a.attgenerated, pg_catalog.pg_get_expr(d.adbin, d.adrelid) FROM pg_catalog.pg_attribute a \
       JOIN pg_catalog.pg_class c ON c.oid = a.attrelid JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
       LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum \
-      WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'p', 'v', 'm') AND \(Self.ours) \
+      WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'p', 'v', 'm') AND \(chosen) \
       ORDER BY a.attrelid, a.attnum
       """)
   }
 
-  private func askForConstraints() throws(DatabaseError) -> [[String?]] {
+  private func askForConstraints(_ chosen: String) throws(DatabaseError) -> [[String?]] {
     try ask(
       """
       SELECT k.conrelid, k.conname, k.contype, pg_catalog.pg_get_constraintdef(k.oid), k.convalidated \
       FROM pg_catalog.pg_constraint k JOIN pg_catalog.pg_class c ON c.oid = k.conrelid \
       JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
-      WHERE k.contype IN ('p', 'u', 'c', 'f', 'x') AND \(Self.ours) \
+      WHERE k.contype IN ('p', 'u', 'c', 'f', 'x') AND \(chosen) \
       AND (k.conparentid = 0 OR k.contype <> 'f') AND (k.convalidated OR k.coninhcount = 0) \
       ORDER BY k.conrelid, k.contype = 'c', k.contype <> 'p', k.conname
       """)
@@ -192,7 +206,10 @@ struct SchemaReader {
       JOIN pg_catalog.pg_depend d ON d.classid = 2618 AND d.objid = r.oid AND d.refclassid = 1259 \
       JOIN pg_catalog.pg_class c ON c.oid = d.refobjid AND c.relkind IN ('v', 'm') WHERE d.refobjid <> r.ev_class
       """)
-    let reads = Dictionary(grouping: rows, by: { $0[0] ?? "" }).mapValues { Set($0.compactMap { $0[1] }) }
+    let places = Dictionary(zip(views.map(\.oid), views.indices)) { first, _ in first }
+    let reads = Dictionary(grouping: rows, by: { $0[0] ?? "" }).mapValues { rows in
+      rows.compactMap { places[$0[1] ?? ""] }.sorted().map { views[$0] }
+    }
     var ordered: [Relation] = []
     var seen: Set<String> = []
     // A stack of its own: chains of views may be long.
@@ -200,9 +217,8 @@ struct SchemaReader {
       var path = [view]
       while let last = path.last {
         if !seen.contains(last.oid),
-          let next = views.first(where: { next in
-            reads[last.oid]?.contains(next.oid) == true && !seen.contains(next.oid)
-              && !path.contains { $0.oid == next.oid }
+          let next = reads[last.oid]?.first(where: { next in
+            !seen.contains(next.oid) && !path.contains { $0.oid == next.oid }
           })
         {
           path.append(next)
@@ -215,13 +231,16 @@ struct SchemaReader {
     return ordered
   }
 
-  private func view(_ relation: Relation, _ columns: [[String?]]) throws(DatabaseError) -> SchemaObject {
-    let answer = try ask(
+  private func askForViews(_ chosen: String) throws(DatabaseError) -> [[String?]] {
+    try ask(
       """
-      SELECT pg_catalog.pg_get_viewdef(oid), pg_catalog.array_to_string(reloptions, ', '), relispopulated \
-      FROM pg_catalog.pg_class WHERE oid = \(relation.oid)
-      """
-    ).first
+      SELECT pg_catalog.pg_get_viewdef(c.oid), pg_catalog.array_to_string(c.reloptions, ', '), c.relispopulated, c.oid \
+      FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
+      WHERE c.relkind IN ('v', 'm') AND \(chosen)
+      """)
+  }
+
+  private func view(_ relation: Relation, _ answer: [String?]?, _ columns: [[String?]]) -> SchemaObject {
     var query = answer?.first??.drop { $0.isWhitespace } ?? ""
     while query.hasSuffix(";") || query.last?.isWhitespace == true { query.removeLast() }
     let names = columns.map { $0[1] ?? "" }

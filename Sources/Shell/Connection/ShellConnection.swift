@@ -38,7 +38,9 @@ extension ShellConnection {
   }
 
   /// Tables, indexes, views and sequences, with the statements that make them again.
-  package func schemaObjects() throws(DatabaseError) -> [SchemaObject] { try SchemaReader(self).objects() }
+  package func schemaObjects(matching pattern: String? = nil) throws(DatabaseError) -> [SchemaObject] {
+    try SchemaReader(self).objects(matching: pattern)
+  }
 
   /// The rows of a query that nobody typed, or nil: it neither connects again nor fails an open transaction.
   package func peek(_ query: String) -> [[String?]]? {

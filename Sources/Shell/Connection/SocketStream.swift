@@ -255,6 +255,12 @@ final class SocketStream {
   /// Whether something can be read by then.
   func awaitInput(milliseconds: Int32) -> Bool { hasInput || waits(for: POLLIN, milliseconds: milliseconds) }
 
+  /// Waits until something can be written; false if something is to be read before.
+  func awaitRoom() -> Bool {
+    while !waits(for: POLLIN | POLLOUT, milliseconds: 1000) {}
+    return !hasInput
+  }
+
   /// Writes everything.
   func write(_ bytes: RawSpan) throws(StreamProblem) {
     var done = 0

@@ -51,7 +51,7 @@ struct CSVWriter: ResultWriter {
 
 /// A field as CSV writes it: quoted where it is empty or holds a separator, a quote, or the end of a line.
 package func csvField(_ field: String, separator: String) -> String {
-  let special = field.utf8.contains { $0 == 0x22 || $0 == 0x0A || $0 == 0x0D } || field.utf8.contains(separator.utf8)
+  let special = field.utf8.contains { $0 == 0x22 || $0 == 0x0A || $0 == 0x0D } || field.contains(bytes: separator)
   guard special || field.isEmpty || field.utf8.first == 0x20 || field.utf8.last == 0x20 else { return field }
   return "\"\(replacing(UInt8(ascii: "\""), in: field, with: "\"\""))\""
 }
@@ -60,7 +60,10 @@ package func csvField(_ field: String, separator: String) -> String {
 /// the mark.
 func replacing(_ mark: UInt8, in text: String, with other: String) -> String {
   guard text.utf8.contains(mark) else { return text }
-  return String(decoding: text.utf8.flatMap { $0 == mark ? Array(other.utf8) : [$0] }, as: UTF8.self)
+  var bytes: [UInt8] = []
+  bytes.reserveCapacity(text.utf8.count + 16)
+  for byte in text.utf8 { if byte == mark { bytes += other.utf8 } else { bytes.append(byte) } }
+  return String(decoding: bytes, as: UTF8.self)
 }
 
 /// An array of objects; numbers and booleans as JSON's own, where JSON can write them.
@@ -206,17 +209,11 @@ struct HTMLWriter: ResultWriter {
     output.line("</TR>")
   }
 
+  private static let entities: [(mark: Unicode.Scalar, name: String)] = [
+    ("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;"),
+  ]
+
   private func escaped(_ text: String) -> String {
-    var result = ""
-    for character in text.unicodeScalars {
-      switch character {
-      case "<": result += "&lt;"
-      case ">": result += "&gt;"
-      case "&": result += "&amp;"
-      case "\"": result += "&quot;"
-      default: result.unicodeScalars.append(character)
-      }
-    }
-    return result
+    Self.entities.reduce(text) { replacing(UInt8(ascii: $1.mark), in: $0, with: $1.name) }
   }
 }

@@ -1,13 +1,26 @@
 internal import Glibc
 internal import Synchronization
+internal import Synod
 
 /// Lines to run, wherever they come from.
 package protocol LineSource: AnyObject {
   /// The bytes of the next line without its newline, or nil at the end. A carriage return before the newline stays:
   /// it may be part of a text.
   func nextLine() -> [UInt8]?
-  /// The next piece of raw bytes for COPY FROM STDIN, or nil at the end.
-  func nextBytes() -> [UInt8]?
+}
+
+/// Counts lines, whoever takes them.
+final class CountedLines: LineSource {
+  private let source: any LineSource
+  private(set) var count = 0
+
+  init(_ source: any LineSource) { self.source = source }
+
+  func nextLine() -> [UInt8]? {
+    guard let line = source.nextLine() else { return nil }
+    count += 1
+    return line
+  }
 }
 
 /// Lines of a text in memory.
@@ -22,8 +35,6 @@ package final class TextLines: LineSource {
     defer { rest = end.map { rest[($0 + 1)...] } ?? [] }
     return Array(rest[..<(end ?? rest.endIndex)])
   }
-
-  package func nextBytes() -> [UInt8]? { nextLine().map { $0 + [0x0A] } }
 }
 
 /// Lines of a file descriptor, read in pieces of 64 KiB. A byte order mark at the start is passed over.
@@ -33,6 +44,7 @@ package class DescriptorLines: LineSource {
   private var start = 0
   private var isAtEnd = false
   private var isAtStart = true
+  private var failure: String?
 
   init(descriptor: Int32) { self.descriptor = descriptor }
 
@@ -54,8 +66,12 @@ package class DescriptorLines: LineSource {
     }
   }
 
-  package func nextBytes() -> [UInt8]? {
-    if start >= buffer.count && !fill() { return nil }
+  /// The next piece for COPY FROM STDIN, or nil at the end.
+  func nextBytes() throws(DatabaseError) -> [UInt8]? {
+    guard start < buffer.count || fill() else {
+      if let failure { throw DatabaseError(sqlState: "58030", message: "cannot read the data: \(failure)") }
+      return nil
+    }
     defer { start = buffer.count }
     return Array(buffer[start...])
   }
@@ -74,6 +90,7 @@ package class DescriptorLines: LineSource {
     repeat {
       got = unsafe buffer.withUnsafeMutableBytes { unsafe Glibc.read(descriptor, $0.baseAddress! + old, piece) }
     } while got < 0 && errno == EINTR
+    if got < 0 { failure = unsafe String(cString: strerror(errno)) }
     buffer.removeLast(piece - max(0, got))
     if got <= 0 { isAtEnd = true }
     if isAtStart, got > 0 {
@@ -197,7 +214,9 @@ enum OutputTarget {
     }
   }
 
-  func close() { if case .command(let pipe) = self { pipe.close() } }
+  /// - Returns: how its command has failed, if it has.
+  @discardableResult
+  func close() -> String? { if case .command(let pipe) = self { pipe.close() } else { nil } }
 }
 
 /// A shell command that reads what is written.
@@ -210,17 +229,19 @@ final class Pipe {
     guard unsafe stream != nil else { throw ShellProblem("cannot run \"\(command)\"") }
   }
 
-  deinit { close() }
+  deinit { _ = close() }
 
   func write(_ bytes: [UInt8]) {
     guard let stream = unsafe stream else { return }
     ignoringBrokenPipe { _ = unsafe fwrite(bytes, 1, bytes.count, stream) }
   }
 
-  func close() {
-    guard let open = unsafe stream else { return }
+  func close() -> String? {
+    guard let open = unsafe stream else { return nil }
     unsafe stream = nil
-    ignoringBrokenPipe { _ = unsafe pclose(open) }
+    var status: Int32 = 0
+    ignoringBrokenPipe { status = unsafe pclose(open) }
+    return commandFailure(status)
   }
 
   /// A pager that was left before the end of its input must not end the shell.
@@ -229,6 +250,13 @@ final class Pipe {
     body()
     _ = signal(SIGPIPE, before)
   }
+}
+
+/// What a status of `pclose` says, unless all went well.
+func commandFailure(_ status: Int32) -> String? {
+  guard status > 0 else { return nil }
+  return status & 0x7F == 0
+    ? "the program ended with status \(status >> 8)" : "the program was ended by signal \(status & 0x7F)"
 }
 
 /// Runs a shell command and waits; returns its exit status.
