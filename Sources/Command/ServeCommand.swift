@@ -212,7 +212,7 @@ struct ServeCommand: ParsableCommand {
     }
     serving?.watch(server, logger)
     adjust(server)
-    server.services.sql.slots.warn.withLock { $0 = { logger.warning("\($0)") } }
+    server.services.sql.slots.warn.set { logger.warning("\($0)") }
     let subscriptions = SubscriptionService(server.services.sql) { logger.warning("\($0)") }
     subscriptions.start()
     ProcessSamples.register(metrics, version: SynodCommand.version)

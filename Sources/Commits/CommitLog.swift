@@ -27,9 +27,10 @@ package protocol CommitLog: AnyObject, Sendable {
   func append(_ batch: UnsafeRawBufferPointer, version: Version) throws(CommitError)
   /// The same, for a batch that can be kept instead of copied.
   func append(_ batch: LargeBatch, version: Version) throws(CommitError)
-  /// Whether a batch is larger than can ever be passed on to other nodes: what it would take there, and the most there is.
-  /// Asked before `append`, outside of any latch: where it is in doubt, this takes as long as compressing the batch.
-  func excess(of batch: LargeBatch) -> (sizeBytes: Int, limitSizeBytes: Int)?
+  /// Does what takes long for a batch, before `append` and outside of any latch.
+  ///
+  /// - Returns: where it is larger than can ever be passed on to other nodes, what it would take there, and the most there is.
+  func prepare(_ batch: LargeBatch) -> (sizeBytes: Int, limitSizeBytes: Int)?
   /// Blocks until everything up to the version is delivered; `durable == false` does not wait for the disk.
   func commit(through version: Version, durable: Bool) throws(CommitError)
   /// Calls `body` once, on any thread, when the version is delivered or never will be; `durable == false` does not wait for
@@ -63,7 +64,7 @@ extension CommitLog {
   package func append(_ batch: LargeBatch, version: Version) throws(CommitError) {
     unsafe try append(batch.bytes, version: version)
   }
-  package func excess(of batch: LargeBatch) -> (sizeBytes: Int, limitSizeBytes: Int)? { nil }
+  package func prepare(_ batch: LargeBatch) -> (sizeBytes: Int, limitSizeBytes: Int)? { nil }
   package func whenDelivered(_ version: Version, _ body: @escaping @Sendable (Result<Void, CommitError>) -> Void) {
     whenDelivered(version, durable: true, body)
   }

@@ -102,7 +102,7 @@ package struct RecordHeader: Hashable, Sendable {
   static let magic: UInt32 = 0x01_52_59_53  // "SYR" 1
 
   /// Writes the 128 bytes and returns the record's chain value.
-  func encode(into memory: UnsafeMutableRawBufferPointer) -> Hash128 {
+  package func encode(into memory: UnsafeMutableRawBufferPointer) -> Hash128 {
     unsafe store(Self.magic, in: memory, at: 0)
     unsafe store(type.rawValue, in: memory, at: 4)
     unsafe store(codec.rawValue, in: memory, at: 6)

@@ -118,7 +118,11 @@ extension Replica {
   private mutating func learnRecords(
     _ reply: Records, records: [Entry], stop: Configuration?, from node: NodeID, _ actions: inout Actions
   ) {
-    guard let pending = fetchPending, pending.from == node, role != .leader, !diskFailed else { return }
+    // While a long record was on its way, another node may have been asked.
+    guard let pending = fetchPending,
+      pending.from == node || records.contains(where: { $0.sizeBytes > settings.batchBytes }), role != .leader,
+      !diskFailed
+    else { return }
     let end = reply.previous.slot + UInt64(records.count)
     guard end <= reply.chosen, records.last?.kind != .stop || stop != nil else { return }
     fetchPending = nil

@@ -244,6 +244,11 @@ extension Replica {
 
   // MARK: Time
 
+  /// How long the next record of a peer may take to be accepted.
+  private func patience(with i: Int) -> Ticks {
+    settings.retry + settings.allowance(forBytes: Int(log.entry(at: peers[i].match + 1)?.sizeBytes ?? 0))
+  }
+
   mutating func leaderTick(_ actions: inout Actions) {
     if counted > chosen, now >= exposeAfter { advanceChosen(to: counted, &actions) }
     guard role == .leader else { return }
@@ -257,7 +262,7 @@ extension Replica {
       case .probing: if silent { probe(i, &actions) }
       case .syncing: if silent, peers[i].since + settings.retry * 2 <= now { probe(i, &actions) }
       case .streaming:
-        if peers[i].next > peers[i].match + 1, silent {
+        if peers[i].next > peers[i].match + 1, silent, peers[i].since + patience(with: i) <= now {
           peers[i].next = peers[i].match + 1
           peers[i].window = 1
           peers[i].since = now

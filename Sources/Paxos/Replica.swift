@@ -254,7 +254,9 @@ package struct Replica: Sendable {
   /// This node's disk has completed what was asked lately.
   package var diskFit: Bool {
     if diskFailed { return false }
-    return completedSequence == sequence || now - stallSince < settings.diskStall
+    return completedSequence == sequence
+      || now - stallSince < settings.diskStall
+        + settings.allowance(forBytes: Int(log.entry(at: durableLast + 1)?.sizeBytes ?? 0))
   }
 
   /// It may vote: an acceptor that remembers what it vowed.

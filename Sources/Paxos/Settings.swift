@@ -65,6 +65,8 @@ package struct Settings: Sendable, Hashable {
 
   package init() {}
 
+  /// How much longer it may take to send or to write so much: as at 20 MiB a second.
+  func allowance(forBytes bytes: Int) -> Ticks { Ticks(max(0, bytes) >> 20) * 50_000 }
   /// By which a promised duration is stretched, or one relied on is shortened.
   func drift(_ duration: Ticks) -> Ticks { duration / clockRateDivisor + 1 }
   /// For how long a voter holds a grant, on its own clock.

@@ -108,6 +108,8 @@ package final class LargeBatch: @unchecked Sendable {
 
   private let memory: UnsafeMutableRawBufferPointer
   private var count = 0
+  /// What the log has made of it before it is appended.
+  package var prepared: AnyObject?
 
   /// Room for a batch of `capacityBytes`.
   package init(capacityBytes: Int) {

@@ -29,6 +29,9 @@ struct GroupBatches: ~Copyable {
     return unsafe UnsafeRawBufferPointer(rebasing: memory[0..<count])
   }
 
+  /// The payload as it is stored, if that was made beforehand.
+  var draft: RecordDraft? { large?.prepared as? RecordDraft }
+
   /// Whether a batch of so many bytes still belongs here, and not into a group of its own. One always fits.
   func takes(_ added: Int, limitBytes: Int) -> Bool { isEmpty || count + added + 4 <= limitBytes }
 

@@ -23,14 +23,30 @@ package final class StoredRecord: @unchecked Sendable {
   let isDurable = Atomic(false)
 
   /// Builds a record around `payload`. `header` gets its lengths and hash.
-  init(_ header: RecordHeader, payload: UnsafeRawBufferPointer, using builder: inout RecordBuilder) {
+  convenience init(_ header: RecordHeader, payload: UnsafeRawBufferPointer, using builder: inout RecordBuilder) {
     var header = header
-    let bound = RecordBuilder.bound(payload.count)
-    guard let room = unsafe malloc(bound) else { fatalError("out of memory for a record of \(bound) bytes") }
-    chain = unsafe builder.build(
-      &header, payload: payload, into: UnsafeMutableRawBufferPointer(start: room, count: bound))
-    unsafe memory = unsafe realloc(room, header.recordSizeBytes) ?? room
-    self.header = header
+    let (memory, chain) = unsafe Self.build(&header, payload: payload, using: &builder)
+    unsafe self.init(header, chain, owning: memory)
+  }
+
+  init(_ header: RecordHeader, _ chain: Hash128, owning memory: UnsafeMutableRawPointer) {
+    (self.header, self.chain) = (header, chain)
+    unsafe self.memory = memory
+  }
+
+  static func build(_ header: inout RecordHeader, payload: UnsafeRawBufferPointer, using builder: inout RecordBuilder)
+    -> (memory: UnsafeMutableRawPointer, chain: Hash128)
+  {
+    let room = unsafe allocate(RecordBuilder.bound(payload.count))
+    let chain = unsafe builder.build(
+      &header, payload: payload,
+      into: UnsafeMutableRawBufferPointer(start: room, count: RecordBuilder.bound(payload.count)))
+    return unsafe (realloc(room, header.recordSizeBytes) ?? room, chain)
+  }
+
+  static func allocate(_ sizeBytes: Int) -> UnsafeMutableRawPointer {
+    guard let room = unsafe malloc(sizeBytes) else { fatalError("out of memory for a record of \(sizeBytes) bytes") }
+    return unsafe room
   }
 
   /// Takes a copy of a record that another node built, after checking its header and its payload's hash.
@@ -40,11 +56,8 @@ package final class StoredRecord: @unchecked Sendable {
       throw .invalid(offset: 0, reason: "record of \(header.recordSizeBytes) bytes in \(bytes.count)")
     }
     unsafe try header.verify(payload: UnsafeRawBufferPointer(rebasing: bytes[RecordHeader.sizeBytes...]))
-    guard let room = unsafe malloc(bytes.count), let start = bytes.baseAddress else {
-      fatalError("out of memory for a record of \(bytes.count) bytes")
-    }
-    unsafe room.copyMemory(from: start, byteCount: bytes.count)
-    unsafe memory = unsafe room
+    unsafe memory = Self.allocate(bytes.count)
+    unsafe UnsafeMutableRawBufferPointer(start: memory, count: bytes.count).copyMemory(from: bytes)
     self.header = header
     chain = unsafe RecordHeader.chain(ofHeader: bytes)
   }

@@ -145,6 +145,9 @@ package final class TransactionManager: Sendable {
   /// Every lock that is held or waited for now, for a system view. O(locks).
   package func locks() -> [LockInformation] { lockTable.information() }
 
+  /// The sessions that wait for a lock, with those that each waits for. Costs nothing for locks that are held.
+  package func waitingSessions() -> [UInt64: [UInt64]] { lockTable.waitingSessions() }
+
   /// Whether a transaction of the session waits for a lock, or for a safe snapshot. O(waiting transactions).
   package func isWaiting(session: UInt64) -> Bool {
     let waits = lockTable.waitLatch.withLock {

@@ -11,8 +11,6 @@ package struct LockInformation: Hashable, Sendable {
   package var isGranted: Bool
   /// The transaction is prepared: its `id` is the number that `PreparedTransaction` has.
   package var isPrepared = false
-  /// Of one that is not granted: the sessions that hold what conflicts with it, or wait for that before it.
-  package var blockers: [UInt64] = []
 }
 
 /// A failure that was due to another transaction.

@@ -38,6 +38,14 @@ import Testing
     }
   }
 
+  @Test func noMutexHoldsABareFunction() throws {
+    for file in try House.swiftFiles("Sources") {
+      for line in file.text.split(separator: "\n") where line.contains("Mutex<(") || line.contains("Mutex<@") {
+        #expect(!line.contains("->"), "\(file.path): \(line): see Hook.swift")
+      }
+    }
+  }
+
   @Test func nothingIsLeftForLater() throws {
     for file in try House.swiftFiles("Sources") {
       for (number, line) in file.text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {

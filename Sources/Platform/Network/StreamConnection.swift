@@ -37,7 +37,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   private let descriptorLock: Mutex<Int32>
   let abortRequested = Atomic(false)
   private let peerHangup = Atomic(false)
-  private let hangupBody = Mutex<(@Sendable () -> Void)?>(nil)
+  private let hangupBody = Hook<@Sendable () -> Void>()
   private var makeHandler: (@Sendable (StreamConnection) -> any StreamHandler)?
 
   var canRead = false
@@ -124,7 +124,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   /// Has `body` called, on the loop's thread, when the peer hangs up while a handler runs, which may run for long and for
   /// nobody. A peer that hangs up at another time is told of by `inputEnded`.
-  package func whenPeerHangsUp(_ body: (@Sendable () -> Void)?) { hangupBody.withLock { $0 = body } }
+  package func whenPeerHangsUp(_ body: (@Sendable () -> Void)?) { hangupBody.set(body) }
 
   // MARK: The holder
 
@@ -184,7 +184,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   override func noticed(_ events: UInt32) {
     guard events & (synod_poll_read_hangup | synod_poll_hangup | synod_poll_error) != 0 else { return }
-    if !peerHangup.exchange(true, ordering: .relaxed) { hangupBody.withLock { $0 }?() }
+    if !peerHangup.exchange(true, ordering: .relaxed) { hangupBody.function?() }
   }
 
   override func abandon() { abort() }

@@ -200,7 +200,7 @@ extension ReplicatedLog {
 
   func makeRecord(
     _ type: RecordType, slot: SlotNumber, previous: Chain, origin: Ballot, count: Int,
-    payload: UnsafeRawBufferPointer, _ core: inout Core
+    payload: UnsafeRawBufferPointer, draft: RecordDraft? = nil, _ core: inout Core
   ) -> StoredRecord {
     let before = lastVersion(core)
     core.lastSafe = min(machine?.nextSafeVersion() ?? .zero, before)
@@ -209,7 +209,7 @@ extension ReplicatedLog {
       type, after: LogPosition(slot: Slot(slot - 1), chain: Hash128(previous), version: before),
       origin: LogBallot(origin), transactionCount: count, leaderTime: core.time.next(clock.wallNanoseconds),
       safeVersion: core.lastSafe, chosenAtBuild: Slot(core.replica.chosen))
-    let record = unsafe StoredRecord(header, payload: payload, using: &core.builder)
+    let record = unsafe draft?.placed(as: header) ?? StoredRecord(header, payload: payload, using: &core.builder)
     if type == .transactionGroup { record.builtAt.store(core.lastBuild, ordering: .relaxed) }
     builtRawBytes.wrappingAdd(UInt64(record.header.rawSizeBytes), ordering: .relaxed)
     builtStoredBytes.wrappingAdd(UInt64(record.header.storedSizeBytes), ordering: .relaxed)

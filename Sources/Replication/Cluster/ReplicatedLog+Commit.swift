@@ -21,16 +21,19 @@ extension ReplicatedLog: CommitLog {
     try append { queue in queue.append(batch, version: version, limitBytes: options.groupSizeBytes) }
   }
 
-  package func excess(of batch: LargeBatch) -> (sizeBytes: Int, limitSizeBytes: Int)? {
+  /// Compresses a batch that will be a group by itself: under `core` that would hold heartbeats up.
+  package func prepare(_ batch: LargeBatch) -> (sizeBytes: Int, limitSizeBytes: Int)? {
     let limit = options.recordSizeBytes
-    guard unsafe RecordBuilder.bound(batch.payload.count) > limit,
+    guard unsafe RecordBuilder.bound(batch.payload.count) > min(limit, options.groupSizeBytes),
       core.withLock({ $0.replica.configuration.members.count > 1 })
     else { return nil }
     let header = RecordHeader(
       .transactionGroup, after: log.state.last, origin: .zero, transactionCount: 1, leaderTime: 0, safeVersion: .zero,
       chosenAtBuild: .zero)
     var builder = RecordBuilder()
-    let size = unsafe StoredRecord(header, payload: batch.payload, using: &builder).header.recordSizeBytes
+    let draft = unsafe RecordDraft(header, payload: batch.payload, using: &builder)
+    let size = draft.header.recordSizeBytes
+    batch.prepared = draft
     return size > limit ? (size, limit) : nil
   }
 
@@ -149,7 +152,7 @@ extension ReplicatedLog: CommitLog {
       guard let group = commits.withLock({ $0.takeAsked() }) else { return }
       let record = unsafe makeRecord(
         .transactionGroup, slot: core.replica.last + 1, previous: core.replica.lastChain, origin: core.replica.ballot,
-        count: group.batches.transactionCount, payload: group.batches.payload, &core)
+        count: group.batches.transactionCount, payload: group.batches.payload, draft: group.batches.draft, &core)
       precondition(record.header.firstVersion == group.batches.firstVersion, "versions of log and sequencer agree")
       commits.withLock { $0.place(group, at: record.slot, record.chain) }
       core.incoming.append(record)

@@ -9,13 +9,14 @@ package import Paxos
 //   4      4    size of the head
 //   8      4    size of the records behind it
 //   12     4    CRC-32C of bytes 0 ..< 12, the kind, and the head
-//   16     1    kind: 1 hello, 2 message, 3 pulse, 4 transfer (TransferMessage.swift; its bytes stand where records would)
+//   16     1    kind: 1 hello, 2 message, 3 pulse, 4 transfer (TransferMessage.swift; its bytes stand where records would),
+//               5 piece (of one record, without a head), 6 message whose records are those of the pieces before it
 //   17     7    zero
 //   24     …    head: a hello, a message (MessageCodec.swift), nothing
 //   …      …    records, one after the other, as the log stores them (Record.swift); each has its own length and hashes
 //
 //   hello   cluster high u64, low u64 (zero while not founded) · node u64 · flags u8 (1 founded, 2 witness, 4 asks to join, 8 only to learn,
-//           16 has been a member, 32 asks to leave)
+//           16 has been a member, 32 asks to leave, 64 takes pieces)
 //           three texts: address for peers, address for clients, secret of its relays' tickets · founders: u16 count, node u64 and witness u8 each ·
 //           peers: u16 count, node u64 and two texts each                       (text: u16 length, UTF-8)
 //
@@ -29,13 +30,14 @@ package import Paxos
 
 /// The head of a frame.
 struct PeerFrameHeader {
-  enum Kind: UInt8 { case hello = 1, message = 2, pulse = 3, transfer = 4 }
+  enum Kind: UInt8 { case hello = 1, message = 2, pulse = 3, transfer = 4, piece = 5, pieced = 6 }
 
   static let sizeBytes = 24
   static let magic: UInt32 = 0x01_50_59_53
   static let largestHeadSizeBytes = 256 << 10
   /// A synchronisation carries at most what is unchosen, and one record beyond.
   static let largestRecordsSizeBytes = 160 << 20
+  static let largestPieceSizeBytes = 256 << 10
 
   var kind: Kind
   var headSizeBytes: Int
@@ -56,7 +58,8 @@ struct PeerFrameHeader {
     checksum = word(12)
     let largest =
       switch kind {
-      case .hello, .pulse: 0
+      case .hello, .pulse, .pieced: 0
+      case .piece: Self.largestPieceSizeBytes
       case .transfer: TransferMessage.largestChunkSizeBytes
       case .message: Self.largestRecordsSizeBytes
       }
@@ -94,6 +97,8 @@ package struct PeerHello: Hashable, Sendable {
   package var staysLearner = false
   /// Wants to be removed, which only another node's leadership can do.
   package var asksToLeave = false
+  /// Earlier programs do not.
+  package var takesPieces = true
   package var peerAddress = ""
   package var clientAddress = ""
   /// With what peers sign the tickets of sessions that they relay to this node. Drawn anew at each start.
@@ -115,7 +120,7 @@ package struct PeerHello: Hashable, Sendable {
     put(members.cluster.low)
     put(members.node.rawValue)
     let flags = [
-      members.isFounded, isWitness, asksToJoin, staysLearner, members.hasBeenMember, asksToLeave,
+      members.isFounded, isWitness, asksToJoin, staysLearner, members.hasBeenMember, asksToLeave, takesPieces,
     ]
     put(flags.enumerated().reduce(0) { $0 | ($1.element ? 1 << UInt8($1.offset) : 0) } as UInt8)
     put(peerAddress)
@@ -148,6 +153,7 @@ package struct ReceivedHello: Hashable, Sendable {
   /// Has been a member of the cluster once.
   package var hasBeenMember: Bool
   package var asksToLeave: Bool
+  let takesPieces: Bool
   package var peerAddress: String
   package var clientAddress: String
   package var relaySecret: String
@@ -181,6 +187,7 @@ package struct ReceivedHello: Hashable, Sendable {
     staysLearner = flags & 8 != 0
     hasBeenMember = flags & 16 != 0
     asksToLeave = flags & 32 != 0
+    takesPieces = flags & 64 != 0
     self.peerAddress = peerAddress
     self.clientAddress = clientAddress
     self.relaySecret = relaySecret
@@ -204,6 +211,7 @@ struct PeerFrameParser {
     case message(Message, [StoredRecord])
     case transfer(TransferMessage)
     case pulse
+    case piece
   }
 
   /// Why a connection must end.
@@ -212,6 +220,28 @@ struct PeerFrameParser {
   private var kept: [UInt8] = []
   private var start = 0
   private var hasHello = false
+  private var pieces = Pieces()
+
+  /// The records of a message that is still to come.
+  private struct Pieces {
+    var records: [StoredRecord] = []
+    var draft: RecordDraft?
+    var sizeBytes = 0
+
+    mutating func add(_ piece: UnsafeRawBufferPointer) throws(DecodingError) {
+      if draft == nil {
+        let header = unsafe try RecordHeader(from: piece)
+        sizeBytes += header.recordSizeBytes
+        guard sizeBytes <= PeerFrameHeader.largestRecordsSizeBytes else {
+          throw .invalid(offset: 0, reason: "records of \(sizeBytes) bytes")
+        }
+        draft = RecordDraft(awaiting: header)
+      }
+      guard let record = unsafe try draft?.add(piece) else { return }
+      records.append(record)
+      draft = nil
+    }
+  }
 
   /// Takes bytes and calls `body` for each frame that is complete.
   mutating func receive(_ bytes: UnsafeRawBufferPointer, _ body: (Frame) -> Void) throws(Malformed) {
@@ -227,7 +257,9 @@ struct PeerFrameParser {
         let head = PeerFrameHeader.sizeBytes + header.headSizeBytes
         guard rest.count >= head + header.recordsSizeBytes else { return }
         let frame = unsafe UnsafeRawBufferPointer(rebasing: rest[0..<head + header.recordsSizeBytes])
-        do throws(Malformed) { frames.append(unsafe try Self.decode(frame, header)) } catch { return failure = error }
+        do throws(Malformed) { frames.append(unsafe try Self.decode(frame, header, &pieces)) } catch {
+          return failure = error
+        }
         hasHello = true
         start += frame.count
       }
@@ -243,7 +275,9 @@ struct PeerFrameParser {
     if let failure { throw failure }
   }
 
-  private static func decode(_ frame: UnsafeRawBufferPointer, _ header: PeerFrameHeader) throws(Malformed) -> Frame {
+  private static func decode(_ frame: UnsafeRawBufferPointer, _ header: PeerFrameHeader, _ pieces: inout Pieces)
+    throws(Malformed) -> Frame
+  {
     let headEnd = PeerFrameHeader.sizeBytes + header.headSizeBytes
     guard unsafe PeerFrameHeader.checksum(UnsafeRawBufferPointer(rebasing: frame[0..<headEnd])) == header.checksum
     else {
@@ -252,6 +286,11 @@ struct PeerFrameParser {
     let head = unsafe UnsafeRawBufferPointer(rebasing: frame[PeerFrameHeader.sizeBytes..<headEnd])
     switch header.kind {
     case .pulse: return .pulse
+    case .piece:
+      do throws(DecodingError) { unsafe try pieces.add(UnsafeRawBufferPointer(rebasing: frame[headEnd...])) } catch {
+        throw Malformed(reason: "a piece that cannot be decoded: \(error)")
+      }
+      return .piece
     case .transfer:
       let body = unsafe UnsafeRawBufferPointer(rebasing: frame[headEnd...])
       do throws(DecodingError) { return .transfer(unsafe try TransferMessage(head: head, body: body)) } catch {
@@ -260,9 +299,13 @@ struct PeerFrameParser {
     case .hello:
       guard let hello = unsafe ReceivedHello(decoding: head) else { throw Malformed(reason: "a malformed hello") }
       return .hello(hello)
-    case .message:
+    case .message, .pieced:
       guard let message = unsafe try? Message(decoding: [UInt8](head)[...]) else {
         throw Malformed(reason: "a message that cannot be decoded")
+      }
+      if header.kind == .pieced {
+        guard pieces.draft == nil else { throw Malformed(reason: "a message before its last piece") }
+        return .message(message, exchange(&pieces, with: Pieces()).records)
       }
       var records: [StoredRecord] = []
       var at = headEnd

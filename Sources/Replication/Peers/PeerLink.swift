@@ -9,8 +9,8 @@ internal import Synchronization
 /// `@unchecked Sendable`: what is not behind a lock is used on the network's loop only.
 final class PeerLink: StreamHandler, @unchecked Sendable {
   private struct Queue {
-    var frames: [Frame] = []
-    var sizeBytes = 0
+    /// Nil without a connection.
+    var frames: PeerQueue?
     var sender = Sender.nobody
     /// The end of a frame of which the kernel took the beginning.
     var rest: [UInt8] = []
@@ -19,10 +19,10 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
     var isStopping = false
   }
 
-  private typealias Frame = (head: [UInt8], records: [StoredRecord])
+  private typealias Frame = PeerQueue.Frame
 
   /// Who hands frames to the kernel: the thread that queued them, which needs no wake; or the loop, from when the kernel takes
-  /// no more (or within TLS) until everything has left. One at a time, so that frames stay in order and whole.
+  /// no more (or much waits, or within TLS) until everything has left. One at a time, so that frames stay in order and whole.
   private enum Sender { case nobody, thread, loop }
 
   private unowned let network: PeerNetwork
@@ -38,7 +38,6 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
   /// Its own address, or another cluster's: not tried again for long.
   private var isUseless = false
   private var outgoing: [UInt8] = []
-  private static let gatherSizeBytes = 64 << 10
 
   init(_ network: PeerNetwork, _ address: String) {
     self.network = network
@@ -47,12 +46,10 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
 
   // MARK: From any thread
 
-  func enqueue(_ head: [UInt8], _ records: [StoredRecord], _ recordsSizeBytes: Int) {
-    queue.withLock { queue in
-      guard queue.connection != nil, queue.sizeBytes < network.options.queueSizeBytes else { return }
-      queue.frames.append((head, records))
-      queue.sizeBytes += head.count + recordsSizeBytes
-    }
+  func enqueue(frame bytes: [UInt8]) { queue.withLock { $0.frames?.add(frame: bytes) } }
+
+  func enqueue(message head: [UInt8], _ records: [StoredRecord]) {
+    queue.withLock { $0.frames?.add(message: head, records) }
   }
 
   /// Sends what is queued, or has the loop do it.
@@ -60,15 +57,15 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
     var buffer: [UInt8] = []
     while true {
       let (connection, frames) = queue.withLock { queue -> (StreamConnection?, [Frame]) in
-        guard let connection = queue.connection, !queue.frames.isEmpty, queue.sender == .nobody else {
+        guard let connection = queue.connection, queue.frames?.isEmpty == false, queue.sender == .nobody else {
           return (nil, [])
         }
-        guard !queue.isSecure else {
+        guard !queue.isSecure, queue.frames?.isLong == false else {
           queue.sender = .loop
           return (connection, [])
         }
         queue.sender = .thread
-        return (connection, Self.take(&queue))
+        return (connection, queue.frames?.take() ?? [])
       }
       guard let connection else { return }
       if frames.isEmpty { return connection.wake() }
@@ -84,47 +81,18 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
 
   /// False: the kernel took a part, and the loop is to send the rest.
   private func sendHere(_ frames: [Frame], _ connection: StreamConnection, _ buffer: inout [UInt8]) -> Bool {
-    var next = 0
-    while next < frames.count {
-      buffer.removeAll(keepingCapacity: true)
-      var end = next
-      while end < frames.count, end == next || buffer.count < Self.gatherSizeBytes {
-        buffer += frames[end].head
-        for record in frames[end].records { unsafe buffer.append(contentsOf: record.bytes) }
-        end += 1
-      }
-      let sent = unsafe buffer.withUnsafeBytes { unsafe connection.sendPastHolder($0) }
-      next = end
-      if sent < buffer.count {
-        queue.withLock { queue in
-          // A new connection begins with whole frames of its own; what was meant for the old one is lost with it.
-          guard queue.connection === connection else { return }
-          queue.rest = Array(buffer[sent...])
-          queue.frames.insert(contentsOf: frames[next...], at: 0)
-          queue.sizeBytes += frames[next...].reduce(0) { $0 + Self.sizeBytes($1) }
-        }
-        return false
-      }
-    }
-    return true
-  }
-
-  private static func sizeBytes(_ frame: Frame) -> Int {
-    frame.records.reduce(frame.head.count) { $0 + $1.header.recordSizeBytes }
-  }
-
-  /// A few at a time, so that memory is bounded by the queue and not by the kernel's patience.
-  private static func take(_ queue: inout Queue) -> [Frame] {
-    let count = min(queue.frames.count, 32)
-    let taken = Array(queue.frames[..<count])
-    queue.frames.removeFirst(count)
-    for frame in taken { queue.sizeBytes -= sizeBytes(frame) }
-    return taken
+    buffer.removeAll(keepingCapacity: true)
+    for frame in frames { frame.append(to: &buffer) }
+    let sent = unsafe buffer.withUnsafeBytes { unsafe connection.sendPastHolder($0) }
+    guard sent < buffer.count else { return true }
+    // A new connection begins with whole frames of its own; what was meant for the old one is lost with it.
+    queue.withLock { if $0.connection === connection { $0.rest = Array(buffer[sent...]) } }
+    return false
   }
 
   func sayHello() {
     let hello = network.hello.encoded()
-    enqueue(PeerFrameHeader.frame(.hello, head: hello, recordsSizeBytes: 0), [], 0)
+    enqueue(frame: PeerFrameHeader.frame(.hello, head: hello, recordsSizeBytes: 0))
     flush()
   }
 
@@ -236,8 +204,9 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
     attempts = 0
     node = hello.node
     queue.withLock { queue in
-      guard !queue.isStopping else { return }
+      guard !queue.isStopping, queue.connection !== connection else { return }
       queue.connection = connection
+      queue.frames = PeerQueue(limitSizeBytes: network.options.queueSizeBytes, takesPieces: hello.takesPieces)
       queue.isSecure = network.options.client != nil
     }
     // Until now nothing was queued.
@@ -251,50 +220,34 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
   /// Hands to the kernel what waits, as long as it takes it, where that is the loop's to do.
   private func pass(_ connection: StreamConnection) {
     guard isOpen, !connection.isClosed else { return }
+    var passed = 0
     while connection.bufferedBytes == 0 {
+      // The loop has the other peers to serve and to hear.
+      guard passed < 1 << 20 else { return connection.wake() }
       let (rest, frames) = queue.withLock { queue -> ([UInt8], [Frame]) in
         guard queue.sender == .loop, queue.connection === connection else { return ([], []) }
-        if queue.frames.isEmpty, queue.rest.isEmpty {
+        if queue.frames?.isEmpty != false, queue.rest.isEmpty {
           queue.sender = .nobody
           return ([], [])
         }
         defer { queue.rest = [] }
-        return (queue.rest, Self.take(&queue))
+        return (queue.rest, queue.frames?.take() ?? [])
       }
       if frames.isEmpty, rest.isEmpty { return }
       outgoing += rest
-      for frame in frames { gather(frame, connection) }
-      sendGathered(connection)
+      for frame in frames { frame.append(to: &outgoing) }
+      connection.send(outgoing)
+      passed += outgoing.count
+      outgoing.removeAll(keepingCapacity: outgoing.count <= 1 << 20)
     }
-  }
-
-  /// Small pieces leave together.
-  private func gather(_ frame: Frame, _ connection: StreamConnection) {
-    outgoing += frame.head
-    for record in frame.records {
-      if record.header.recordSizeBytes > Self.gatherSizeBytes {
-        sendGathered(connection)
-        unsafe connection.send(record.bytes)
-      } else {
-        unsafe outgoing.append(contentsOf: record.bytes)
-        if outgoing.count > Self.gatherSizeBytes { sendGathered(connection) }
-      }
-    }
-  }
-
-  private func sendGathered(_ connection: StreamConnection) {
-    guard !outgoing.isEmpty else { return }
-    connection.send(outgoing)
-    outgoing.removeAll(keepingCapacity: true)
   }
 
   func closed(_ reason: CloseReason, _ connection: StreamConnection) {
     isOpen = false
     queue.withLock { queue in
       queue.connection = nil
-      queue.frames = []
+      queue.frames = nil
       queue.rest = []
-      queue.sizeBytes = 0
       // A thread that is sending sees that the connection is another, or none.
       if queue.sender == .loop { queue.sender = .nobody }
     }

@@ -58,6 +58,7 @@ package final class PeerNetwork: PeerTransport {
   let group: EventLoopGroup
   let loop: EventLoop
   let state: Mutex<State>
+  fileprivate let awaitsPiecesUntil = Atomic<UInt64>(0)
   let whenHeard: @Sendable (ReceivedHello) -> Void
   private let log: @Sendable (String) -> Void
 
@@ -291,12 +292,15 @@ package final class PeerNetwork: PeerTransport {
   package func send(_ message: Message, records: [StoredRecord]) {
     let link = state.withLock { state in state.blocked.contains(message.to) ? nil : state.byNode[message.to] }
     guard let link else { return }
+    // What this node misses is most likely what is coming in pieces, and would be sent once more. It asks again.
+    if case .notice(.fetch) = message.content, LinuxClock().bootNanoseconds < awaitsPiecesUntil.load(ordering: .relaxed)
+    {
+      return
+    }
     var head: [UInt8] = []
     head.reserveCapacity(256)
     message.encode(into: &head)
-    let size = records.reduce(0) { $0 + $1.header.recordSizeBytes }
-    guard size <= PeerFrameHeader.largestRecordsSizeBytes else { return }
-    link.enqueue(PeerFrameHeader.frame(.message, head: head, recordsSizeBytes: size), records, size)
+    link.enqueue(message: head, records)
   }
 
   package func flush() {
@@ -310,7 +314,7 @@ package final class PeerNetwork: PeerTransport {
     let body = transfer.body
     // Head and bytes are one piece: records are what is shared between links.
     let frame = PeerFrameHeader.frame(.transfer, head: transfer.encodedHead(), recordsSizeBytes: body.count) + body
-    link.enqueue(frame, [], 0)
+    link.enqueue(frame: frame)
     link.flush()
   }
 
@@ -408,10 +412,14 @@ final class IncomingPeer: StreamHandler, @unchecked Sendable {
     case .message(let message, let records):
       guard let node else { return connection.abort() }
       hasMessages = true
+      if !records.isEmpty { network.awaitsPiecesUntil.store(0, ordering: .relaxed) }
       network.receive(message, records, from: node)
     case .transfer(let transfer):
       guard let node else { return connection.abort() }
       network.receive(transfer, from: node)
+    case .piece:
+      guard node != nil else { return connection.abort() }
+      network.awaitsPiecesUntil.store(LinuxClock().bootNanoseconds + Self.pulseNanoseconds, ordering: .relaxed)
     case .pulse: break
     }
   }

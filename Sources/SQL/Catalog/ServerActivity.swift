@@ -118,7 +118,7 @@ extension SystemCatalog {
       backend_xid xid, backend_xmin xid, query_id int8, query text, backend_type text
       """
     ) { context throws(SQLError) in
-      let waiting = Set(context.locks().filter { !$0.isGranted }.map { Int64(bitPattern: $0.transaction.session) })
+      let waiting = Set((context.manager?.waitingSessions() ?? [:]).keys.map { Int64(bitPattern: $0) })
       let deferred = Set((context.manager?.deferredSessions ?? []).map { Int64(bitPattern: $0) })
       let maySee = context.statementReader()
       return (context.server?.activities() ?? []).map { session in
@@ -178,9 +178,10 @@ extension SystemCatalog {
       waitstart timestamptz
       """
     ) { context throws(SQLError) in
-      context.locks().map { lock in
+      let tables = Dictionary(context.catalog.tables.values.map { ($0.storage, $0.id) }) { first, _ in first }
+      return context.locks().map { lock in
         if lock.keys.lower.first == KeySpace.advisory { return advisory(lock) }
-        let (kind, relation) = context.lockedRelation(lock.keys.lower)
+        let (kind, relation) = context.lockedRelation(lock.keys.lower, tables)
         return [
           text(kind), int(5), relation.map { oid($0) } ?? .null, .null, .null, .null, .null, .null, .null, .null,
           text(virtualTransaction(lock)), process(lock),
@@ -228,8 +229,9 @@ private func real(_ value: Double?) -> Datum { value.map { .double($0) } ?? .nul
 extension SystemContext {
   func locks() -> [LockInformation] { manager?.locks() ?? [] }
 
-  /// What a locked key belongs to.
-  fileprivate func lockedRelation(_ key: [UInt8]) -> (kind: String, relation: ObjectID?) {
+  /// What a locked key belongs to. `tables`: by their storage.
+  fileprivate func lockedRelation(_ key: [UInt8], _ tables: [ObjectID: ObjectID]) -> (kind: String, relation: ObjectID?)
+  {
     func number(_ place: Int) -> UInt32 {
       guard key.count >= place + 4 else { return 0 }
       return key[place..<place + 4].reduce(0) { $0 << 8 | UInt32($1) }
@@ -237,8 +239,7 @@ extension SystemContext {
     switch key.first {
     case KeySpace.relation:
       let storage = ObjectID(number(1))
-      let table = catalog.tables.values.first { $0.storage == storage }
-      return ("tuple", table?.id ?? storage)
+      return ("tuple", tables[storage] ?? storage)
     case KeySpace.catalog where key.count >= 7 && key[1] == 1: return ("relation", ObjectID(number(3)))
     default: return ("object", nil)
     }
@@ -272,9 +273,8 @@ extension FunctionRegistry {
       return try ServerCall.onCluster(c) { cluster in cluster.handOver(to: node, from: UInt64(session)) }
     }
     define("pg_blocking_pids", [.int4], TypeID.int4.info.array ?? .text) { a, c throws(SQLError) in
-      let locks = try CatalogCall.context(c).locks()
       let process = UInt64(bitPattern: a[0].int)
-      let blockers = locks.filter { $0.transaction.session == process }.flatMap(\.blockers)
+      let blockers = try CatalogCall.context(c).manager?.waitingSessions()[process] ?? []
       let values = Set(blockers).subtracting([process]).sorted().map { Value(Int64(bitPattern: $0)) }
       let dimensions = values.isEmpty ? [] : [(length: values.count, lowerBound: 1)]
       return try ArrayBuilder.make(values, element: .int4, dimensions: dimensions, c.arena)

@@ -1,5 +1,5 @@
 package import Encoding
-internal import Platform
+package import Platform
 internal import Storage
 package import Synchronization
 package import Syntax
@@ -36,7 +36,7 @@ package final class SlotStore: Sendable {
   private static let pauseNanoseconds: UInt64 = 1_000_000_000
 
   /// Told what an operator should know.
-  package let warn: Mutex<(@Sendable (String) -> Void)?> = Mutex(nil)
+  package let warn = Hook<@Sendable (String) -> Void>()
 
   init(_ manager: TransactionManager) {
     self.manager = manager
@@ -109,7 +109,7 @@ package final class SlotStore: Sendable {
     guard size > limit else { return }
     let isGone = try? change(hindmost.name) { $0?.isLost = true }
     guard isGone != nil else { return }
-    warn.withLock { $0 }?(
+    warn.function?(
       "replication slot \"\(hindmost.name)\" is given up: it kept \(size >> 20) MB of the log, and --max-slot-wal-keep-size "
         + "allows \(limit >> 20) MB. Drop it, and begin anew with a copy of the tables.")
   }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Synchronization
 package import Values
 
@@ -119,6 +120,7 @@ package final class StatisticsStore: Sendable {
     var marks: [ObjectID: UInt64] = [:]
     /// Those that somebody has analyzed, by storage.
     var analyzed: [ObjectID: Analyzed] = [:]
+    var followed = Version.zero
 
     func due(_ storage: ObjectID) -> Due? {
       guard let analyzed = analyzed[storage], let known = known[storage] else { return nil }
@@ -136,6 +138,7 @@ package final class StatisticsStore: Sendable {
     var written: (rows: Double, counted: Double)?
   }
   private let tables = Mutex(Tables())
+  private let followedSecond = Atomic<Int64>(0)
   let sizes = PlannedSizes()
   package init() {}
 
@@ -162,6 +165,19 @@ package final class StatisticsStore: Sendable {
       tables.filling = [:]
       tables.analyzed = [:]
     }
+  }
+  /// The same of one table.
+  func outdate(_ storage: ObjectID) {
+    tables.withLock { tables in
+      (tables.known[storage], tables.analyzed[storage]) = (nil, nil)
+      mark(storage, &tables)
+    }
+  }
+  /// Once a second: the version behind which nobody has looked what the leader has written.
+  func follow(to version: Version, second: Int64) -> Version? {
+    guard followedSecond.load(ordering: .relaxed) != second else { return nil }
+    followedSecond.store(second, ordering: .relaxed)
+    return tables.withLock { exchange(&$0.followed, with: version) }
   }
   /// The rows that a full scan met.
   func observed(_ storage: ObjectID, rows: Int) {

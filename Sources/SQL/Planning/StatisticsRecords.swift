@@ -137,6 +137,17 @@ extension TransactionManager {
 }
 
 extension SQLDatabase {
+  /// Forgets what is known of the tables of which the leader has written more. `now` is in microseconds.
+  func followStatistics(now: Int64) {
+    let visible = manager.visibleVersion
+    guard let seen = statistics.follow(to: visible, second: now / 1_000_000), !manager.leads else { return }
+    let all = KeyRange(prefix: [KeySpace.statistics])
+    unsafe try? manager.storage.forEachVersion(in: all, after: seen, upTo: visible) { key, _ in
+      if key.count == 5 { statistics.outdate(ObjectID(UInt32(bigEndian: unsafe Bytes(key).load(1, as: UInt32.self)))) }
+      return true
+    }
+  }
+
   /// Writes down what has been learnt since the last time.
   func writeStatistics() {
     var rest = statistics.due[...]

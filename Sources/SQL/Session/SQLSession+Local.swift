@@ -12,8 +12,8 @@ extension SQLSession {
   /// Makes the session one of this node's own state, for life.
   package func becomeLocal() {
     isLocal = true
-    settings.set("default_transaction_read_only", "on")
-    settings.set("in_hot_standby", "on")
+    settings.setInitial("default_transaction_read_only", "on")
+    settings.setInitial("in_hot_standby", "on")
     settings.set("transaction_read_only", "on")
   }
 
@@ -23,6 +23,7 @@ extension SQLSession {
 
   func readLocally(_ options: inout TransactionOptions) throws(SQLError) {
     try checkLocalRead()
+    database.followStatistics(now: statementStart)
     options.isReadOnly = true
     options.isLocal = true
     guard options.isolation == .serializable, options.asOf == nil else { return }

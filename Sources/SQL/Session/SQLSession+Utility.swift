@@ -460,6 +460,15 @@ extension SQLSession {
 
   // MARK: Statistics
 
+  private func reclaim(_ ranges: [KeyRange]) throws(SQLError) {
+    try EventLoop.blocking { () throws(SQLError) in
+      do throws(StorageError) { try database.manager.storage.reclaim(ranges) { !stop.isRaised } } catch {
+        throw SQLError(TransactionError.storage(error))
+      }
+    }
+    try stop.check()
+  }
+
   private func vacuum(_ vacuum: Syntax.Vacuum, _ sink: any ResultSink) throws(SQLError) -> String {
     let tag = vacuum.isVacuum ? "VACUUM" : "ANALYZE"
     let analyzes = !vacuum.isVacuum || vacuum.options.contains { $0.name == "analyze" }
@@ -488,8 +497,14 @@ extension SQLSession {
         sink, SQLState(rawValue: "01000"), "skipping \"\(table.name)\" --- only table or database owner can \(verb) it")
       return true
     }
-    guard analyzes else { return tag }
     let catalog = try catalog()
+    if vacuum.isVacuum, let full = vacuum.options.last(where: { $0.name == "full" }), try full.flag() {
+      let storages = tables.flatMap { catalog.members(of: $0) }.flatMap {
+        [$0.storage] + $0.secondaryIndexes.map(\.storage)
+      }
+      try reclaim(vacuum.tables.isEmpty && rights.isSuperuser ? [.all] : storages.map { KeySpace.range($0) })
+    }
+    guard analyzes else { return tag }
     var seen: Set<ObjectID> = []
     for table in tables.flatMap({ catalog.members(of: $0) }) where seen.insert(table.id).inserted { try analyze(table) }
     return tag

@@ -171,6 +171,8 @@ package final class SQLSession {
   package internal(set) var isLocal = false
   /// Asked before each transaction of a local session: what keeps it from reading, if anything does.
   package var localReadObstacle: (() -> SQLError?)?
+  /// The leader has confirmed this node's state since the client last sent anything: that serves all which it has asked.
+  package var isReadConfirmed = false
 
   init(_ database: SQLDatabase, id: UInt64, user: String) {
     self.database = database
@@ -178,6 +180,7 @@ package final class SQLSession {
     loginUser = user
     settings = Settings(database.options.settings)
     settings.setInitial("session_authorization", user)
+    keepsFigures = database.catalogs.newest()?.keepsFigures ?? false
   }
 
   deinit {

@@ -74,6 +74,8 @@ struct StatementShape {
     let lexer = Lexer(checked: source + [0])
     var constants: [Range<Int>] = []
     var parameters = 0
+    // What tells statements apart: neither comments, which may name each request, nor spaces.
+    var words: [UInt8] = []
     var token = lexer.token(at: 0)
     while token.kind != .end, token.kind != .invalid {
       let range = Int(token.start)..<Int(token.end)
@@ -83,6 +85,10 @@ struct StatementShape {
         parameters = max(parameters, Int(number ?? 0))
       case .integer, .decimal, .string, .bitString: constants.append(range)
       default: break
+      }
+      if token.kind != .semicolon {
+        if constants.last != range, token.kind != .parameter { words += source[range] }
+        words.append(0)
       }
       token = lexer.token(at: Int(token.end))
     }
@@ -100,6 +106,6 @@ struct StatementShape {
     while let last = shape.last, last == UInt8(ascii: ";") || TextScan.isSpace(last) { shape.removeLast() }
     if isCut { shape += Array("…".utf8) }
     text = String(decoding: shape, as: UTF8.self)
-    number = Int64(bitPattern: Bytes.with(shape) { ValueOrder.hash($0) })
+    number = Int64(bitPattern: Bytes.with(words) { ValueOrder.hash($0) })
   }
 }

@@ -204,7 +204,9 @@ extension Connection {
     switch ReadConsistency(rawValue: session.readConsistency) ?? .linearizable {
     case .stale: break
     case .session: try cluster.awaitVersion(session.requiredVersion)
-    case .linearizable, .leader: try cluster.confirmRead(within: .max)
+    case .linearizable, .leader:
+      if !session.isReadConfirmed { try cluster.confirmRead(within: .max) }
+      session.isReadConfirmed = true
     case .bounded:
       let bound = UInt64(max(0, session.maximumStaleness))
       if let age = cluster.stalenessMilliseconds(), age <= bound { break }

@@ -20,7 +20,12 @@ final class RelayBackend: StreamHandler, @unchecked Sendable {
   }
 
   func connect(to address: SocketAddress) throws(NetworkError) {
-    connection = try StreamConnection.connect(to: address, on: client.loop, timeoutNanoseconds: 2_000_000_000) { _ in
+    // The leader takes no more of a pipeline until its answers are read.
+    var options = StreamOptions()
+    options.pauseReadingAboveBytes = .max
+    connection = try StreamConnection.connect(
+      to: address, on: client.loop, timeoutNanoseconds: 2_000_000_000, options: options
+    ) { _ in
       self
     }
   }

@@ -135,6 +135,7 @@ package final class Connection: @unchecked Sendable {
   package func received(_ bytes: RawSpan) {
     if departure != nil { return receivedAtDeparture(bytes) }
     request.unreadSizeBytes += bytes.byteCount
+    sql?.isReadConfirmed = false
     wire.receive(bytes)
     turn()
   }

@@ -26,7 +26,7 @@ package final class ConnectionServices: Sendable {
   let isAwaitingRest = Atomic(false)
   /// Sessions that relays are taking back.
   let departing = Atomic(0)
-  private let onEnd: Mutex<(@Sendable (Connection) -> Void)?> = Mutex(nil)
+  private let onEnd = Hook<@Sendable (Connection) -> Void>()
 
   package var databaseName: String { sql.options.name }
 
@@ -47,7 +47,7 @@ package final class ConnectionServices: Sendable {
   }
 
   /// Is called once for every connection that ends.
-  package func whenEnded(_ body: @escaping @Sendable (Connection) -> Void) { onEnd.withLock { $0 = body } }
+  package func whenEnded(_ body: @escaping @Sendable (Connection) -> Void) { onEnd.set(body) }
 
   func noteRest() {
     guard isAwaitingRest.load(ordering: .sequentiallyConsistent) else { return }
@@ -55,5 +55,5 @@ package final class ConnectionServices: Sendable {
     restWord.wake()
   }
 
-  func ended(_ connection: Connection) { onEnd.withLock { $0 }?(connection) }
+  func ended(_ connection: Connection) { onEnd.function?(connection) }
 }

@@ -1,11 +1,12 @@
 internal import Dispatch
 internal import Glibc
+internal import Platform
 internal import Synchronization
 
 /// Ctrl-C while a statement runs: cancels the statement instead of ending the shell.
 enum Interrupts {
   /// What an interrupt does at present.
-  private static let action = Mutex<(@Sendable () -> Void)?>(nil)
+  private static let action = Hook<@Sendable () -> Void>()
   /// Keeps the signal's source alive.
   ///
   /// `@unchecked Sendable`: the source is made once, activated, and never touched again.
@@ -18,7 +19,7 @@ enum Interrupts {
     signal(SIGINT, SIG_IGN)
     let source = DispatchSource.makeSignalSource(signal: SIGINT, queue: DispatchQueue.global(qos: .userInitiated))
     source.setEventHandler {
-      guard let run = action.withLock({ $0 }) else {
+      guard let run = action.function else {
         // Nothing runs: the signal means what it means to any program.
         signal(SIGINT, SIG_DFL)
         raise(SIGINT)
@@ -32,7 +33,7 @@ enum Interrupts {
 
   /// An interrupt being watched for.
   struct Watch {
-    func end() { Interrupts.action.withLock { $0 = nil } }
+    func end() { Interrupts.action.set(nil) }
   }
 
   /// Runs `body` on each interrupt until the watch ends.
@@ -40,7 +41,7 @@ enum Interrupts {
     _ = source
     // The body only cancels, which is made to be called from any thread.
     nonisolated(unsafe) let body = body
-    action.withLock { $0 = { unsafe body() } }
+    action.set { unsafe body() }
     return Watch()
   }
 }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Glibc
 internal import Platform
 internal import Synchronization
@@ -44,7 +45,12 @@ final class CompactionControl: @unchecked Sendable {
   }
 
   func clear(_ places: LitterPlaces) {
-    litter.withLock { $0 = places }
+    litter.withLock { due in
+      // Scans tell of their keys again, but nobody does of ranges.
+      var all = places
+      (all.ranges, all.version) = (places.ranges + (due?.ranges ?? []), max(places.version, due?.version ?? .zero))
+      due = all
+    }
     wake()
   }
 

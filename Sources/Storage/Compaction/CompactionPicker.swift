@@ -17,7 +17,7 @@ package import Encoding
 //               where it overlaps nothing
 //   4. garbage  tables whose garbage can go: at the bottom rewritten in place, above it (when deletions prevail) merged
 //               downwards
-//   5. litter   tables at keys where scans step over much (Litter.swift): level by level down to the bottom
+//   5. litter   tables at keys where scans step over much (Litter.swift), or whose space is wanted back: level by level down to the bottom
 //
 // The cost: with ratio 10, an entry is rewritten about ten times for each level that it passes through, five on average;
 // that is what `debtSizeBytes` estimates.
@@ -257,6 +257,8 @@ package struct CompactionPicker: Sendable {
   private func isBottom(_ table: TableMetadata, _ level: Int) -> Bool {
     (level + 1..<levels.count).allSatisfy { overlap(table, $0) == 0 }
   }
+
+  func isClear(_ places: LitterPlaces) -> Bool { pickLitter(places, base: aims.base) == nil }
 
   private func pickLitter(_ places: LitterPlaces, base: Int) -> CompactionPlan? {
     if levels[0].contains(where: places.concern) { return pickLevel0(into: base) }

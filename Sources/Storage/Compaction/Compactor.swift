@@ -35,6 +35,17 @@ extension TableStore {
     }
   }
 
+  /// One compaction towards clearing these places, or a more urgent one; false when they are clear.
+  func compactOnce(clearing places: LitterPlaces) throws(StorageError) -> Bool {
+    try compaction.run { () throws(StorageError) in
+      let set = current
+      let picker = picker(set, options.horizon(true))
+      guard !picker.isClear(places), let plan = picker.pick(clearing: places) else { return false }
+      try carryOut(plan, set, picker.horizon)
+      return true
+    }
+  }
+
   /// Merges all tables into the last level, dropping everything that no snapshot at or above the horizon sees.
   package func compactAll() throws(StorageError) {
     try compaction.run { () throws(StorageError) in

@@ -13,13 +13,16 @@ internal import Synchronization
 /// Keys at which tables are to be merged until none lies above another.
 package struct LitterPlaces: Hashable, Sendable {
   package var keys: [[UInt8]] = []
+  package var ranges: [KeyRange] = []
   /// The newest snapshot of those who told: tables with nothing so old are left alone, so that the work ends.
   package var version = Version.zero
 
   package init() {}
 
   func concern(_ table: TableMetadata) -> Bool {
-    table.minimumVersion <= version && keys.contains { table.overlaps($0, $0, highIsExclusive: false) }
+    table.minimumVersion <= version
+      && (keys.contains { table.overlaps($0, $0, highIsExclusive: false) }
+        || ranges.contains { table.overlaps($0.lower, $0.upper, highIsExclusive: true) })
   }
 }
 

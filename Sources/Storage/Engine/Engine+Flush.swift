@@ -94,12 +94,13 @@ extension Engine {
     }
   }
 
-  /// Flushes what waits, and returns how long to wait before the next attempt; 0 = until woken.
+  /// Flushes what waits, and returns how long to wait before the next attempt.
   private func flushInBackground() -> UInt64 {
     do throws(StorageError) {
       while try flushOldest() {}
       _ = try clearLitter()
-      return 0
+      try lookAtSpace()
+      return options.spaceLookNanoseconds
     } catch {
       writer.withLock { writer in
         writer.flushFailure = error

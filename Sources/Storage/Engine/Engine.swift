@@ -26,6 +26,7 @@ package final class Engine: Sendable {
   let writer: Mutex<Writer>
   let gaps: Gaps
   let litter: Litter
+  let spaceLook = Mutex(SpaceLook())
   /// Held by the flush that runs.
   let flushing = Mutex<Void>(())
   let flusher = RepeatingThread()

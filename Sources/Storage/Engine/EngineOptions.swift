@@ -43,6 +43,9 @@ package struct EngineOptions: Sendable {
   /// A scan tells of so many hidden entries at a time, and nothing is cleared before so many have (Litter.swift).
   package var litterSteps = 512
   package var leastLitterCount = 1024
+  /// How often a store at rest looks for space to give back, and how much is worth it (Engine+Space.swift).
+  package var spaceLookNanoseconds: UInt64 = 10_000_000_000
+  package var leastHiddenSizeBytes: UInt64 = 16 << 20
   /// Flush and compact on threads of the engine; otherwise only when asked (deterministic tests).
   package var background = true
 

@@ -1,7 +1,7 @@
 internal import Encoding
 internal import Synchronization
 
-// Intervals at the beginning of ranges that are known to show nothing.
+// Intervals at the beginning of ranges, or behind their first keys, that are known to show nothing.
 //
 // A queue is taken from at its head, and what is deleted there stays in the way of every scan until a compaction drops it: the
 // nth job would cost n steps. So a scan that has passed many deletions says how far they reach, and later ones seek there.
@@ -14,7 +14,7 @@ internal import Synchronization
 
 final class Gaps: Sendable {
   private struct Gap {
-    /// The range's lower bound, or backwards its upper one, which is no part of it.
+    /// Where it begins; backwards a range's upper bound, which is no part of it.
     let start: [UInt8]
     let direction: Direction
     /// From that snapshot on nothing shows before `end`; the newest last. Snapshots a little older than the last scan's are usual.

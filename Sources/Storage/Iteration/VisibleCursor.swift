@@ -16,7 +16,7 @@ internal import Platform
 // A range may be long and show nothing: whoever passes over hidden entries asks now and then whether anybody still waits.
 //
 // Long chains of versions and long deleted spans are passed by seeking: after `patience` steps of one kind. So are deleted keys
-// at a range's beginning, where earlier scans have told how far they reach (Gaps.swift).
+// at or near a range's beginning, where earlier scans have told how far they reach (Gaps.swift).
 
 /// The visible keys of a range in one snapshot.
 @safe
@@ -39,7 +39,7 @@ package final class VisibleCursor<Base: InternalCursor> {
   @exclusivity(unchecked) private var shown = 0
   /// The steps after which it ends, wherever it is; each key that it shows adds some.
   @exclusivity(unchecked) private var stepsLeft = Int.max / 2
-  /// How many deleted keys were stepped over at the range's beginning.
+  /// How many deleted keys were stepped over at the range's beginning, or in the last hole near it.
   @exclusivity(unchecked) private(set) var deletionsPassed = 0
 
   /// The key that was decided last; or one that was only sought, if `isSought`.
@@ -113,6 +113,7 @@ package final class VisibleCursor<Base: InternalCursor> {
   /// Makes `next` return the first key at or after `key` (backward: at or before). Never goes back.
   package func seek(to key: UnsafeRawBufferPointer) throws(StorageError) {
     if case .ended = unsafe state { return }
+    unsafe keyBeforeHole = nil
     if isForward {
       if case .new = unsafe state {
         if unsafe compareKeys(key, lower.bytes) <= 0 { return }
@@ -241,13 +242,13 @@ package final class VisibleCursor<Base: InternalCursor> {
       unsafe try base.seek(lower.bytes, snapshot)
     }
     if base.isValid, base.kind != .put || base.version > snapshot, let gaps = unsafe gaps {
-      try passDeleted(unsafe gaps.takeUnretainedValue())
+      try passDeleted(unsafe gaps.takeUnretainedValue(), from: lower)
     }
   }
 
-  /// Goes to the first put that decides a key.
+  /// Goes to the first put that decides a key. Nothing shows from `start` to where the base stands.
   @inline(never)
-  private func passDeleted(_ gaps: Gaps) throws(StorageError) {
+  private func passDeleted(_ gaps: Gaps, from start: OwnedBytes) throws(StorageError) {
     var (passed, newer) = (0, 0)
     var end = upper
     while base.isValid {
@@ -271,7 +272,7 @@ package final class VisibleCursor<Base: InternalCursor> {
       try base.leaveKey()
       try passOlderVersions()
       passed += 1
-      guard passed == gaps.patience, let known = unsafe gaps.end(from: lower.bytes, .forward, at: snapshot),
+      guard passed == gaps.patience, let known = unsafe gaps.end(from: start.bytes, .forward, at: snapshot),
         unsafe known.withUnsafeBytes({ unsafe compareKeys($0, lastKey.bytes) > 0 })
       else { continue }
       unsafe known.withUnsafeBytes { unsafe lastKey.assign($0) }
@@ -280,7 +281,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     }
     unsafe deletionsPassed = passed
     guard passed >= 4 * gaps.patience, end != nil || base.isValid else { return }
-    gaps.learn(from: lower.array, to: unsafe end?.array ?? Array(base.key), .forward, at: snapshot)
+    gaps.learn(from: start.array, to: unsafe end?.array ?? Array(base.key), .forward, at: snapshot)
   }
 
   /// Passes the entries of the key that is decided.
@@ -367,12 +368,17 @@ package final class VisibleCursor<Base: InternalCursor> {
   }
 
   private func fill(_ batch: RowBatch, _ settled: inout Int) throws(StorageError) {
+    // How often in a row nothing showed, and the key that did last before this batch.
+    var (misses, earlier): (Int, [UInt8]?) = (0, nil)
     switch unsafe state {
     case .onEntry:
       unsafe state = .ended
       try base.leaveKey()
       try passOlderVersions()
-    case .positioned: break
+      if isNearHead, base.isValid, base.kind != .put { earlier = unsafe lastKey.array }
+    case .positioned:
+      unsafe state = .ended
+      if unsafe keyBeforeHole != nil { try passHole(behind: unsafe keyBeforeHole.take()) }
     case .ended: return
     case .new:
       unsafe state = .ended
@@ -392,6 +398,15 @@ package final class VisibleCursor<Base: InternalCursor> {
         if batch.isFull { return unsafe state = .onEntry }
         try base.leaveKey()
         try passOlderVersions()
+        misses = settled == before ? misses &+ 1 : 0
+        guard misses == patience, isNearHead else { continue }
+        if settled == 0 {
+          try passHole(behind: earlier)
+        } else if unsafe batch.keepsKeys {
+          // A batch with rows would keep every block that is passed.
+          unsafe keyBeforeHole = Array(batch.key(settled - 1))
+          return unsafe state = .positioned
+        }
       } else if unsafe newerInARow(base.sourceKey) {
         settled = unsafe batch.count
         unsafe try base.seek(lastKey.bytes, snapshot)
@@ -399,6 +414,18 @@ package final class VisibleCursor<Base: InternalCursor> {
         try base.next()
       }
     }
+  }
+
+  /// A job that waits at the head of a queue has all that are done behind it. Holes further on would crowd such gaps out.
+  private var isNearHead: Bool { unsafe holesLeft > 0 && shown <= 256 }
+  @exclusivity(unchecked) private var holesLeft = 4
+  @exclusivity(unchecked) private var keyBeforeHole: [UInt8]?
+
+  @inline(never)
+  private func passHole(behind key: [UInt8]?) throws(StorageError) {
+    guard let key, let gaps = unsafe gaps?.takeUnretainedValue() else { return }
+    unsafe holesLeft &-= 1
+    try passDeleted(gaps, from: OwnedBytes(key + [0]))
   }
 
   /// Notes a key that has only newer entries so far; true when a seek past them is due, to what is `lastKey` then.

@@ -67,17 +67,16 @@ package final class ClusterMember: Sendable {
   /// what runs then fails with 40001, though the same node leads on.
   package typealias Quiet = @Sendable (_ session: UInt64?, _ body: () -> String?) -> String?
   /// Set by whoever serves clients here.
-  private let quiet: Mutex<Quiet?> = Mutex(nil)
+  private let quiet = Hook<Quiet>()
 
-  package func changeMembers(quietly quiet: @escaping Quiet) { self.quiet.withLock { $0 = quiet } }
+  package func changeMembers(quietly quiet: @escaping Quiet) { self.quiet.set(quiet) }
 
   /// Hands leadership to a node, when this one's disk is slow; must not block.
   package typealias Relief = @Sendable (_ target: NodeID) -> Void
-  private final class ReliefHolder: Sendable { let body: Mutex<Relief?> = Mutex(nil) }
-  private let relief: ReliefHolder
+  private let relief: Hook<Relief>
 
   /// Set by whoever serves clients here, who lets their transactions end first. Without that they fail.
-  package func whenDiskIsSlow(_ relief: @escaping Relief) { self.relief.body.withLock { $0 = relief } }
+  package func whenDiskIsSlow(_ relief: @escaping Relief) { self.relief.set(relief) }
 
   /// Listens, finds or founds the cluster, and opens the database. Blocks until then.
   ///
@@ -89,7 +88,7 @@ package final class ClusterMember: Sendable {
     var members = try Self.begin(options, disk)
     let heard = FutexWord()
     word = heard
-    let relief = ReliefHolder()
+    let relief = Hook<Relief>()
     self.relief = relief
     var hello = PeerHello(members: members)
     hello.isWitness = options.role == .witness
@@ -133,7 +132,7 @@ package final class ClusterMember: Sendable {
         heard.increment()
         heard.wake()
       }
-      setup.options.handOver = { target in relief.body.withLock { $0 }?(target) }
+      setup.options.handOver = { target in relief.function?(target) }
       setup.options.seed = members.node.rawValue
       self.database = try Database.open(
         at: options.directory, database, disk: disk, clock: LinuxClock(), tuning: CoreTuning(), node: setup)
@@ -145,7 +144,7 @@ package final class ClusterMember: Sendable {
           "node \(members.node.rawValue) is a voter, and cannot become a witness: remove it, and let a new directory join"
         )
       }
-      relief.body.withLock { $0 = { _ = replication.transferLeadership(to: $0) } }
+      relief.set { _ = replication.transferLeadership(to: $0) }
       network.attach(replication)
     } catch {
       network.stop()
@@ -350,7 +349,7 @@ package final class ClusterMember: Sendable {
         epoch: old.epoch + 1, voters: lists.voters, witnesses: lists.witnesses, learners: lists.learners)
       // Nobody is made to wait for a change that would be refused.
       if let refusal = replication.refusalToReconfigure(to: next) { return Self.text(refusal) }
-      guard let quiet = quiet.withLock({ $0 }) else { return carryOut(next) }
+      guard let quiet = quiet.function else { return carryOut(next) }
       return quiet(session) { carryOut(next) }
     } catch { return Self.text(error) }
   }

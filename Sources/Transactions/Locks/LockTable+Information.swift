@@ -35,6 +35,16 @@ extension LockTable {
     }
   }
 
+  /// The sessions that wait, with those that each waits for.
+  func waitingSessions() -> [UInt64: [UInt64]] {
+    waitLatch.lock()
+    defer { waitLatch.unlock() }
+    let waiters = unsafe waiting.map { unsafe $0.takeUnretainedValue() }
+    return Dictionary(
+      waiters.map { ($0.reference.session, blockers(of: $0).map(\.session)) }
+        + standingBack.map { ($0.session, $1.holders.map(\.session)) }, uniquingKeysWith: +)
+  }
+
   /// Everything that is held or waited for.
   func information() -> [LockInformation] {
     waitLatch.lock()
@@ -61,15 +71,10 @@ extension LockTable {
           transaction: owner.reference, keys: lock.range, strength: .update, isGranted: lock.isGranted,
           isPrepared: owner.isPrepared))
     }
-    let waiters = unsafe waiting.map { unsafe $0.takeUnretainedValue() }
-    let sessions = waiters.reduce(into: [:]) { $0[$1.reference] = blockers(of: $1).map(\.session) }
-    for place in result.indices where !result[place].isGranted {
-      result[place].blockers = sessions[result[place].transaction] ?? []
-    }
     return result
       + standingBack.map {
         LockInformation(
-          transaction: $0, keys: $1.keys, strength: $1.strength, isGranted: false, blockers: $1.holders.map(\.session))
+          transaction: $0, keys: $1.keys, strength: $1.strength, isGranted: false)
       }
   }
 

@@ -110,7 +110,7 @@ extension Transaction {
   /// the transaction's own writes any more, so what a large batch was made of is given back here.
   func encodeBatch() throws(TransactionError) -> EncodedBatch {
     if let part {
-      try checkExcess(of: part, what: "what the transaction has written at once")
+      try prepareRecord(of: part, what: "what the transaction has written at once")
       return unsafe .large(part)
     }
     let operations = unsafe writes.writeCount + writes.ranges.count + (stamped?.count ?? 0) + (staged == nil ? 0 : 1)
@@ -129,7 +129,7 @@ extension Transaction {
       unsafe values.free()
       // Others look into a write set that has a claim. Keys stay: locks refer to them.
       if unsafe claim == nil && !isTracked { unsafe writes.free() }
-      try checkExcess(of: batch, what: "the transaction's record")
+      try prepareRecord(of: batch, what: "the transaction's record")
       return unsafe .large(batch)
     }
     let start = unsafe arena.allocate(bound)
@@ -139,8 +139,8 @@ extension Transaction {
     return unsafe .small(UnsafeRawBufferPointer(start: start, count: count))
   }
 
-  private func checkExcess(of batch: LargeBatch, what: String) throws(TransactionError) {
-    guard let excess = manager.log.excess(of: batch) else { return }
+  private func prepareRecord(of batch: LargeBatch, what: String) throws(TransactionError) {
+    guard let excess = manager.log.prepare(batch) else { return }
     throw .tooLarge(what: what, sizeBytes: excess.sizeBytes, limitSizeBytes: excess.limitSizeBytes)
   }
 

@@ -70,6 +70,31 @@ import Testing
     }
   }
 
+  @Test(arguments: [1, 3, 256])
+  func jobsThatWaitAtTheHeadHideNoGap(batchRows: Int) throws {
+    let writer = try Writer(seed: 1)
+    let (engine, batch) = (writer.driver.engine, RowBatch())
+    var random = SeededRandomness(seed: UInt64(batchRows))
+    var live: Set = [0, 3000]
+    try writer.commit(
+      (0...6000).map { live.contains($0) ? .put(Self.key($0, .forward), [1]) : .delete(Self.key($0, .forward)) })
+    for round in 0..<200 {
+      if round > 4, case let job = live.count > 4 ? live.sorted()[random.below(5)] : random.below(6000) {
+        live.formSymmetricDifference([job])
+        try writer.commit([live.contains(job) ? .put(Self.key(job, .forward), [1]) : .delete(Self.key(job, .forward))])
+      }
+      if round == 100 { try engine.flush() }
+      let cursor = try engine.makeCursor(Self.queue, at: engine.visibleVersion)
+      var found: [[UInt8]] = []
+      repeat {
+        try cursor.next(into: batch, atMost: batchRows, withKeys: true)
+        found += (0..<batch.count).map { Array(batch.key($0)) }
+      } while batch.count > 0
+      #expect(found == live.sorted().map { Self.key($0, .forward) }, "round \(round)")
+      if round == 4 { #expect(1..<10 ~= cursor.deletionsPassed) }
+    }
+  }
+
   /// Every version has exactly one key, which a reader must find whatever the writer does meanwhile.
   @Test(arguments: directions)
   func readersBesideTheWriter(_ direction: Direction) async throws {

@@ -56,6 +56,36 @@ import Testing
     #expect(try scan(engine, times: 1, rows: 100) == 1800)
   }
 
+  @Test func itGoesWhenItsSpaceIsAskedFor() throws {
+    let engine = try engine(keeping: 10)
+    try engine.reclaim([KeyRange(prefix: [2])]) { true }
+    #expect(engine.statistics.compaction.droppedEntries == 0)
+    try engine.reclaim([KeyRange(prefix: [1])]) { true }
+    #expect(try scan(engine, times: 1, rows: 100) == 1800)
+  }
+
+  @Test func aStoreAtRestGivesBackWhatARangeDeletionHides() throws {
+    var options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
+    (options.spaceLookNanoseconds, options.leastHiddenSizeBytes) = (0, 1000)
+    let engine = try EngineDriver(seed: 1, spread: 1, options: options).engine
+    func rest() throws -> UInt64 {
+      for _ in 0..<3 {
+        try engine.lookAtSpace()
+        while try engine.work() {}
+      }
+      return try engine.sizeBytes(of: .all)
+    }
+    try engine.apply(1, 1, [(0..<5000).map { .put(Self.key($0), [1]) }])
+    engine.publish(Version(1))
+    try engine.flush()
+    let (hold, whole) = (engine.retainVisible(), try rest())
+    try engine.apply(2, 2, [[.deleteRange(Self.key(1), Self.key(4999))]])
+    engine.publish(Version(2))
+    #expect(try rest() >= whole && engine.entries(.all, at: hold.version, .forward).count == 5000)
+    engine.release(hold)
+    #expect(try rest() < whole / 10 && engine.entries(.all, at: Version(2), .forward).count == 2)
+  }
+
   @Test func oneOlderVersionOfEachRowStays() throws {
     let engine = try engine(keeping: 1)
     try engine.apply(3, 3, [(0..<1000).map { .put(Self.key($0), [2]) }])
