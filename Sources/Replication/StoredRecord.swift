@@ -145,6 +145,8 @@ struct RecordCache: Sendable {
   private var records: [StoredRecord] = []
   private var head = 0
   private var sizeBytes = 0
+  /// Of the records before `head`, which take their memory until they are removed.
+  private var passedSizeBytes = 0
   private let limitBytes: Int
 
   init(limitBytes: Int) { self.limitBytes = limitBytes }
@@ -184,17 +186,13 @@ struct RecordCache: Sendable {
 
   /// Forgets the records through `slot`.
   mutating func drop(through slot: SlotNumber) {
-    while head < records.count, records[head].slot <= slot {
-      sizeBytes -= records[head].header.recordSizeBytes
-      head += 1
-    }
+    while head < records.count, records[head].slot <= slot { pass() }
     if head == records.count { removeAll() }
   }
 
   mutating func removeAll() {
     records.removeAll(keepingCapacity: true)
-    head = 0
-    sizeBytes = 0
+    (head, sizeBytes, passedSizeBytes) = (0, 0, 0)
   }
 
   /// Lets go of the oldest records through `delivered` while there are too many bytes.
@@ -202,12 +200,17 @@ struct RecordCache: Sendable {
     while sizeBytes > limitBytes, head < records.count, records[head].slot <= delivered,
       records[head].isDurable.load(ordering: .acquiring)
     {
-      sizeBytes -= records[head].header.recordSizeBytes
-      head += 1
+      pass()
     }
-    if head > 1024, head * 2 > records.count {
+    if passedSizeBytes > limitBytes / 16 {
       records.removeFirst(head)
-      head = 0
+      (head, passedSizeBytes) = (0, 0)
     }
+  }
+
+  private mutating func pass() {
+    sizeBytes -= records[head].header.recordSizeBytes
+    passedSizeBytes += records[head].header.recordSizeBytes
+    head += 1
   }
 }

@@ -78,9 +78,15 @@ final class TextSink: ResultSink {
 
   func copyData(_ bytes: UnsafeRawBufferPointer) throws(SQLError) { handler.copyOut(unsafe Array(bytes)) }
 
-  func copyIn(_ description: CopyDescription) throws(SQLError) {}
+  /// The handler learns that a COPY has begun by being asked for data.
+  func copyIn(_ description: CopyDescription) throws(SQLError) { firstCopyData = .some(try askForCopyData()) }
+  private var firstCopyData: [UInt8]??
 
   func nextCopyData() throws(SQLError) -> [UInt8]? {
+    if let first = firstCopyData.take() { first } else { try askForCopyData() }
+  }
+
+  private func askForCopyData() throws(SQLError) -> [UInt8]? {
     do throws(DatabaseError) { return try handler.copyIn() } catch {
       failure = error
       throw SQLError(SQLState(rawValue: error.sqlState), error.message)

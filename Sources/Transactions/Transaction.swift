@@ -157,6 +157,12 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     unsafe self.hold = nil
   }
 
+  /// Lets go of the tables that it has read last, so that their files go when they are merged. What `get` returned ends with that.
+  package func releaseTables() {
+    unsafe pin.reset()
+    unsafe lockPin.reset()
+  }
+
   /// Begins a statement: read committed takes a fresh snapshot, the others keep theirs. Cursors of earlier statements go on
   /// in their own snapshot.
   package func beginStatement() throws(TransactionError) {

@@ -28,6 +28,20 @@ import Testing
     #expect(try run("CREATE TABLE t AS SELECT 1 n;\n\(commands)\nTABLE t;", status: 1).output == "1\n")
   }
 
+  @Test func rowsThatATriggerRefusesAreNoStatements() throws {
+    let script = """
+      CREATE TABLE t (s text);
+      CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'no'; END$$;
+      CREATE TRIGGER f BEFORE INSERT ON t EXECUTE FUNCTION f();
+      COPY t FROM stdin;
+      SELECT 1;
+      SELECT 2;
+      \\.
+      SELECT 3;
+      """
+    #expect(try run(script, status: 1).output == "3\n")
+  }
+
   @Test func copyLeavesTheOutputOpen() throws {
     #expect(try run("\\o |cat\n\\copy (SELECT 1) to stdout\nSELECT 2;").output == "1\n2\n")
   }

@@ -36,8 +36,9 @@ import Testing
   private func record(words: Int) throws -> StoredRecord {
     var (random, builder) = (SeededRandomness(seed: UInt64(words)), RecordBuilder())
     var header = RecordHeader(
-      .transactionGroup, after: .zero, origin: .zero, transactionCount: 1, leaderTime: 0, safeVersion: .zero,
-      chosenAtBuild: .zero)
+      type: .transactionGroup, slot: Slot(1), origin: .zero, firstVersion: Version(1), transactionCount: 1,
+      leaderTime: 0, safeVersion: .zero,
+      chosenAtBuild: .zero, previousChain: .zero)
     let room = UnsafeMutableRawBufferPointer.allocate(byteCount: RecordBuilder.bound(8 * words), alignment: 16)
     defer { room.deallocate() }
     _ = (0..<words).map { _ in random.next() }.withUnsafeBytes { builder.build(&header, payload: $0, into: room) }

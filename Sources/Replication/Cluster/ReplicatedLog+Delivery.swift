@@ -19,6 +19,7 @@ extension ReplicatedLog {
         if applied.load(ordering: .relaxed) < target.load(ordering: .acquiring) {
           return deliverNext(&scratch) ? .delivered : .failed
         }
+        if scratch.count > 8 << 20 { scratch = [] }
         openIfReady()
         return .idle
       }

@@ -52,6 +52,7 @@ extension SQLSession {
     }
     let insert = try BulkInsert(self, table, names.map { ($0.text, $0.position) }, binder, options, copy.condition)
     try sink.copyIn(options.description(columnCount: insert.columns.count))
+    try insert.begin()
     if options.format == .binary { return "COPY \(try copyBinary(insert, sink))" }
     var reader = CopyReader(options)
     if options.header, try reader.next(sink), options.matchesHeader {
@@ -234,8 +235,10 @@ final class BulkInsert {
       let fields = binder.resolver.checkingFields(.column(column.place, column.type.base))
       return (column.place, try CompiledExpression(try binder.resolver.coerce(fields, to: column.type, .assignment)))
     }
-    try triggers?.begin(.insert)
   }
+
+  /// When the client has been asked for the rows: after an earlier error it takes them for statements.
+  func begin() throws(SQLError) { try triggers?.begin(.insert) }
 
   deinit {
     writer.isBulk = false

@@ -461,6 +461,7 @@ extension SQLSession {
   // MARK: Statistics
 
   private func reclaim(_ ranges: [KeyRange]) throws(SQLError) {
+    transaction?.releaseTables()
     try EventLoop.blocking { () throws(SQLError) in
       do throws(StorageError) { try database.manager.storage.reclaim(ranges) { !stop.isRaised } } catch {
         throw SQLError(TransactionError.storage(error))

@@ -129,6 +129,8 @@ extension SQLSession {
     }
     guard plan.noteRun(isNew: runner !== known) else {
       plan.setAside()
+      // A migration's definitions soon come to an end.
+      if localCatalog != nil { plan.pause /= 20 }
       return nil
     }
     // Who has read all of a table meets everybody who writes to it.

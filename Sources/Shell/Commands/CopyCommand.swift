@@ -98,6 +98,7 @@ struct CopyCommand {
     }
     if case .program = peer, let failure = sink.target?.close() { throw ShellProblem(failure) }
     if let failure = sink.target?.failureText { throw ShellProblem("cannot write: \(failure)") }
+    if !isFrom, peer == .standard { shell.end(shell.outputOnce.take()) }
     if shell.isInteractive || shell.settings.showsChanges { shell.write(sink.tag + "\n") }
   }
 }

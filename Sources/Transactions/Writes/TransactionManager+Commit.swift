@@ -179,8 +179,7 @@ extension TransactionManager {
       release(hold)
       unsafe transaction.hold = nil
     }
-    unsafe transaction.pin.reset()
-    unsafe transaction.lockPin.reset()
+    transaction.releaseTables()
   }
 
   func reference(committedAt version: Version) -> TransactionReference {

@@ -100,6 +100,17 @@ import Testing
     #expect(session.lines("SELECT id FROM t WHERE id = 3") == ["ERROR 42501: permission denied for table t"])
   }
 
+  @Test func aTransactionSharesPlansOverItsOwnDefinitions() throws {
+    let session = try TestSQL().session()
+    for (type, sum) in [("int", "12"), ("numeric", "10.8")] {
+      _ = session.lines("BEGIN; CREATE TABLE t (v \(type))")
+      for value in [1.6, 3.6, 5.6] { _ = session.lines("INSERT INTO t VALUES (\(value))") }
+      #expect(session.lines("SELECT sum(v) FROM t") == ["sum", sum])
+      _ = session.lines("ROLLBACK")
+    }
+    #expect(session.sharedPlanRuns == 5)
+  }
+
   @Test func whatTransactionsSetForThemselvesIsSeen() throws {
     let session = try TestSQL().session()
     _ = session.lines(
