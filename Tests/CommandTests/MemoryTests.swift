@@ -36,6 +36,21 @@ import Testing
     #expect(!node.words.contains("has started again"), "\(node.words)")
   }
 
+  @Test(arguments: [
+    "PREPARE p# AS SELECT length(string_agg(repeat('x', 1000), '')) FROM generate_series(1, 4000); EXECUTE p#;",
+    String(
+      repeating: "CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 1000); ANALYZE t; DROP TABLE t;",
+      count: 4),
+  ])
+  func whatPlansAndTheirTablesTookIsGivenBack(_ round: String) throws {
+    let scratch = Scratch()
+    let node = try ServedNode(scratch, "one", ["--data", scratch.database, "--memory", "256"])
+    defer { node.stop() }
+    let script = (0..<100).map { round.replacing("#", with: "\($0)") }.joined(separator: "\n")
+    #expect(try Synod.run(["-bail", try node.url() + "?sslmode=disable"], input: script).errors == "")
+    #expect(try peak(node.process.processIdentifier) < 256)
+  }
+
   @Test func whatFunctionsTookIsGivenBack() throws {
     let scratch = Scratch()
     let node = try ServedNode(scratch, "one", ["--data", scratch.database, "--memory", "256"])

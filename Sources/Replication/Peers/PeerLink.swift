@@ -48,8 +48,8 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
 
   func enqueue(frame bytes: [UInt8]) { queue.withLock { $0.frames?.add(frame: bytes) } }
 
-  func enqueue(message head: [UInt8], _ records: [StoredRecord]) {
-    queue.withLock { $0.frames?.add(message: head, records) }
+  func enqueue(_ message: Message, encoded head: [UInt8], _ records: [StoredRecord]) {
+    queue.withLock { $0.frames?.add(message, encoded: head, records) }
   }
 
   /// Sends what is queued, or has the loop do it.
@@ -154,6 +154,8 @@ final class PeerLink: StreamHandler, @unchecked Sendable {
   }
 
   func opened(_ connection: StreamConnection) {
+    // Nothing overtakes what the kernel has.
+    connection.limitKernelBacklog(to: 128 << 10)
     parser = PeerFrameParser()
     lastHeard = LinuxClock().bootNanoseconds
     if let context = network.options.client {

@@ -300,7 +300,7 @@ package final class PeerNetwork: PeerTransport {
     var head: [UInt8] = []
     head.reserveCapacity(256)
     message.encode(into: &head)
-    link.enqueue(message: head, records)
+    link.enqueue(message, encoded: head, records)
   }
 
   package func flush() {

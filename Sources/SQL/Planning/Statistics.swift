@@ -121,6 +121,15 @@ package final class StatisticsStore: Sendable {
     /// Those that somebody has analyzed, by storage.
     var analyzed: [ObjectID: Analyzed] = [:]
     var followed = Version.zero
+    /// Those that were no table's at the last sweep, and at how many entries the next is due.
+    var unclaimed: Set<ObjectID> = []
+    var sweepCount = 0
+
+    var count: Int { known.count + filling.count + marks.count }
+
+    mutating func forget(_ storage: ObjectID) {
+      (known[storage], filling[storage], marks[storage], analyzed[storage]) = (nil, nil, nil, nil)
+    }
 
     func due(_ storage: ObjectID) -> Due? {
       guard let analyzed = analyzed[storage], let known = known[storage] else { return nil }
@@ -149,14 +158,22 @@ package final class StatisticsStore: Sendable {
       tables.filling[storage] = nil
     }
   }
-  func forget(_ storage: ObjectID) {
+  func forget(_ storage: ObjectID) { tables.withLock { $0.forget(storage) } }
+
+  /// Now and then forgets storages that are gone: dropped, truncated, refreshed or rolled back. One that is not among `live` may
+  /// be another open transaction's, and stays until the next time.
+  func sweep(live: () -> Set<ObjectID>) {
+    guard tables.withLock({ $0.count > $0.sweepCount }) else { return }
+    let live = live()
     tables.withLock { tables in
-      tables.known[storage] = nil
-      tables.filling[storage] = nil
-      tables.marks[storage] = nil
-      tables.analyzed[storage] = nil
+      guard tables.count > tables.sweepCount else { return }
+      let others = Set(tables.known.keys).union(tables.filling.keys).union(tables.marks.keys).subtracting(live)
+      for storage in others.intersection(tables.unclaimed) { tables.forget(storage) }
+      tables.unclaimed = others
+      tables.sweepCount = tables.count + max(32, live.count / 16)
     }
   }
+
   /// Another node has led: what it has learnt is written down, and what is known here is old.
   func forgetAll() {
     tables.withLock { tables in

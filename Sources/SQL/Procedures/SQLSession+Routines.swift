@@ -394,6 +394,11 @@ extension SQLSession {
     let program = try ProgramMaker(catalog: catalog, searchPath: searchPath, preference: namePreference)
       .make(routine, types: types, table: table)
     if routines.programs.count > 1000 { routines.programs.removeAll() }
+    // Those of the routine before it was replaced.
+    for (old, known) in routines.programs
+    where known.routine !== routine && known.routine?.descriptor.id == routine.descriptor.id {
+      routines.programs[old] = nil
+    }
     routines.programs[key] = program
     return program
   }

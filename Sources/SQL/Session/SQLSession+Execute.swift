@@ -188,7 +188,13 @@ extension SQLSession {
         let shared = prepared.pattern == nil || measurement != nil ? nil : try self.sharedRunner(prepared)
         let runner =
           if let shared { shared.runner } else { try self.runner(prepared, for: .given(parameters), measurement) }
-        defer { if let plan = prepared.shared { self.judge(plan) } }
+        let memory = ProcessMemory.takenByThread
+        defer {
+          if let plan = prepared.shared { self.judge(plan) }
+          if case let taken = ProcessMemory.takenByThread - memory, taken > KeptMemory.leastSizeBytes {
+            self.keptMemory.note(prepared.shared?.statement ?? prepared, hasTaken: taken)
+          }
+        }
         // The first rows wait here as long as the statement might have to be run again.
         let reserve = runner.mayMeetConflicts && self.isRepeatable ? RowReserve(runner.columns) : nil
         let tag = unsafe try runner.run(self, shared?.values ?? parameters) { (row) throws(SQLError) in

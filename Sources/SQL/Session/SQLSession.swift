@@ -41,6 +41,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var transaction: Transaction?
   /// Whether what statements take is written down, as far as the last one saw: see StatementFigures.
   var keepsFigures = false
+  var keptMemory = KeptMemory()
   /// The last one, which is over: the next may be the same object.
   @safe @exclusivity(unchecked) private var spare: Transaction?
   @safe @exclusivity(unchecked) var savepoints:
@@ -467,6 +468,10 @@ package final class SQLSession {
   var appliesPolicies: Bool { settings.value("row_security") != "off" }
 
   func makePlanner(_ binder: Binder, values: ParameterValues? = nil) -> Planner {
+    database.statistics.sweep {
+      let tables = [binder.catalog, database.catalogs.newest()].compactMap(\.self).flatMap(\.tables.values)
+      return database.temporaryStorages.withLock { $0 }.union(tables.map(\.storage))
+    }
     let planner = Planner(binder: binder, statistics: database.statistics, values: values) { [unowned self] table in
       self.glance(at: table)
     }

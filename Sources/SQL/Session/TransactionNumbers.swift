@@ -61,7 +61,8 @@ struct TransactionNumbers {
   /// - Parameter version: the newest that anybody can read by now.
   mutating func end(_ number: Int64, at version: Version) {
     open.remove(number)
-    ended.append((number, version))
+    // In the order of versions, so that a snapshot looks at the last alone.
+    ended.append((number, max(version, ended.last?.version ?? .zero)))
     guard ended.count > 2 * Self.limit else { return }
     for item in ended.prefix(Self.limit) {
       forgotten = (
@@ -78,7 +79,8 @@ struct TransactionNumbers {
     var next = min(max(last, self.last) + 1, awaited.values.min() ?? .max)
     if let forgotten, version < forgotten.version { next = min(next, forgotten.number) }
     var running = open.union(prepared)
-    for item in ended where item.version > version && item.number < next && !running.contains(item.number) {
+    for item in ended.reversed().prefix(while: { $0.version > version })
+    where item.number < next && !running.contains(item.number) {
       if try !isShown(item.number) { running.insert(item.number) }
     }
     return NumberSnapshot(next: next, running: running.filter { $0 < next }.sorted())
