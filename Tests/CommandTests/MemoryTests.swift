@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "PREPARE p# AS SELECT length(string_agg(repeat('x', 1000), '')) FROM generate_series(1, 4000); EXECUTE p#;",
+    "PREPARE p# AS SELECT cardinality(ARRAY(SELECT repeat('x', 1000) FROM generate_series(1, 4000))); EXECUTE p#;",
     String(
       repeating: "CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 1000); ANALYZE t; DROP TABLE t;",
       count: 4),
