@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -38,6 +39,8 @@ extension Activation {
       } else {
         runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
       }
+      let memory = ProcessMemory.takenByThread
+      defer { session.noteMemory(of: prepared, since: memory) }
       guard let into else { return try runForEffect(runner, statement, isDynamic: isDynamic, arguments) }
       try run(runner, statement, into, isDynamic: isDynamic, arguments)
       if !isDynamic { setFound(rowCount > 0) }

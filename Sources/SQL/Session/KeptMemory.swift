@@ -9,11 +9,11 @@ struct KeptMemory {
   }
   private var holders: [Holder] = []
 
-  static let leastSizeBytes = 128 << 10
+  fileprivate static let leastSizeBytes = 128 << 10
   private static let mostSizeBytes = 8 << 20
 
   /// - Parameter sizeBytes: what a run has taken and not given back. Some of it may be the cache's or the transaction's.
-  mutating func note(_ statement: PreparedStatement, hasTaken sizeBytes: Int) {
+  fileprivate mutating func note(_ statement: PreparedStatement, hasTaken sizeBytes: Int) {
     let before = holders.first { $0.statement === statement }?.sizeBytes ?? 0
     holders.removeAll { $0.statement == nil || $0.statement === statement }
     holders.append(Holder(statement: statement, sizeBytes: before + sizeBytes))
@@ -24,5 +24,14 @@ struct KeptMemory {
       first.statement?.runner = nil
       total -= first.sizeBytes
     }
+  }
+}
+
+extension SQLSession {
+  /// After a run, before which `ProcessMemory.takenByThread` was `start`.
+  @inline(__always)
+  func noteMemory(of statement: PreparedStatement, since start: Int) {
+    let taken = ProcessMemory.takenByThread &- start
+    if taken > KeptMemory.leastSizeBytes { keptMemory.note(statement.shared?.statement ?? statement, hasTaken: taken) }
   }
 }

@@ -191,9 +191,7 @@ extension SQLSession {
         let memory = ProcessMemory.takenByThread
         defer {
           if let plan = prepared.shared { self.judge(plan) }
-          if case let taken = ProcessMemory.takenByThread - memory, taken > KeptMemory.leastSizeBytes {
-            self.keptMemory.note(prepared.shared?.statement ?? prepared, hasTaken: taken)
-          }
+          self.noteMemory(of: prepared, since: memory)
         }
         // The first rows wait here as long as the statement might have to be run again.
         let reserve = runner.mayMeetConflicts && self.isRepeatable ? RowReserve(runner.columns) : nil

@@ -310,6 +310,8 @@ extension SQLSession {
       var runner = try self.runner(statement)
       let parameters = try self.constants(execute.arguments, statement.parameterTypes)
       runner = try self.runner(statement, inPlaceOf: runner, .given(parameters), nil)
+      let memory = ProcessMemory.takenByThread
+      defer { self.noteMemory(of: statement, since: memory) }
       if runner.returnsRows { try sink.columns(runner.columns) }
       return unsafe try runner.run(self, parameters) { (row) throws(SQLError) in
         hasShown = true
