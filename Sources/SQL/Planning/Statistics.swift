@@ -124,11 +124,14 @@ package final class StatisticsStore: Sendable {
     /// Those that were no table's at the last sweep, and at how many entries the next is due.
     var unclaimed: Set<ObjectID> = []
     var sweepCount = 0
+    /// Those that open transactions have analyzed.
+    var unsettled: Set<ObjectID> = []
 
     var count: Int { known.count + filling.count + marks.count }
 
     mutating func forget(_ storage: ObjectID) {
       (known[storage], filling[storage], marks[storage], analyzed[storage]) = (nil, nil, nil, nil)
+      unsettled.remove(storage)
     }
 
     func due(_ storage: ObjectID) -> Due? {
@@ -168,11 +171,15 @@ package final class StatisticsStore: Sendable {
     tables.withLock { tables in
       guard tables.count > tables.sweepCount else { return }
       let others = Set(tables.known.keys).union(tables.filling.keys).union(tables.marks.keys).subtracting(live)
+        .subtracting(tables.unsettled)
       for storage in others.intersection(tables.unclaimed) { tables.forget(storage) }
       tables.unclaimed = others
       tables.sweepCount = tables.count + max(32, live.count / 16)
     }
   }
+
+  /// No sweep takes it before `noteAnalyzed` or `forget`.
+  func spare(_ storage: ObjectID) { tables.withLock { _ = $0.unsettled.insert(storage) } }
 
   /// Another node has led: what it has learnt is written down, and what is known here is old.
   func forgetAll() {
@@ -224,6 +231,7 @@ package final class StatisticsStore: Sendable {
   /// - Parameter written: what is written of the table; nil: nothing of what is known.
   func noteAnalyzed(_ table: TableDescriptor, written: TableStatistics?) {
     tables.withLock { tables in
+      tables.unsettled.remove(table.storage)
       let serial = (tables.analyzed[table.storage]?.serial ?? 0) + 1
       tables.analyzed[table.storage] = Analyzed(
         table: table.id, serial: serial, written: written.map { ($0.rows, $0.counted) })

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -266,6 +267,8 @@ extension Activation {
     _ prepared: PreparedStatement, _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> (tag: String, runner: StatementRunner) {
     let runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
+    let memory = ProcessMemory.takenByThread
+    defer { session.noteMemory(of: prepared, since: memory) }
     return (unsafe try runner.run(session, [], lending: values, row), runner)
   }
 
@@ -274,6 +277,8 @@ extension Activation {
     _ prepared: PreparedStatement, limit: Int, _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> [ColumnDescription] {
     let runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
+    let memory = ProcessMemory.takenByThread
+    defer { session.noteMemory(of: prepared, since: memory) }
     guard runner.canBeStepped else {
       _ = unsafe try runner.run(session, [], lending: values, row)
       return runner.columns

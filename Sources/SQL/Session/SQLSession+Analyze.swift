@@ -60,7 +60,9 @@ extension SQLSession {
     statistics.sample = sample.finished
     for count in counts { statistics.columns[count.place] = count.result(of: rows) }
     database.statistics.set(table.storage, statistics)
-    if !table.isTemporary, !transaction.isReadOnly { analyzedTables.append(table) }
+    guard !table.isTemporary, !transaction.isReadOnly else { return }
+    analyzedTables.append(table)
+    database.statistics.spare(table.storage)
   }
 }
 

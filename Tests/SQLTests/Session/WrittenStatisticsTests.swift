@@ -20,6 +20,15 @@ import Transactions
     SELECT tablename, attname, null_frac, n_distinct FROM pg_stats ORDER BY 1, 2;
     """
 
+  @Test func whatAnOpenTransactionHasAnalyzedOutlastsSweeps() throws {
+    let test = try TestSQL()
+    let (loader, other) = (test.session(), test.session())
+    _ = loader.lines("BEGIN; CREATE TABLE m AS SELECT generate_series(1, 50); ANALYZE m")
+    for _ in 0..<150 { _ = other.lines("CREATE TABLE z AS SELECT 1; TABLE z; DROP TABLE z") }
+    _ = loader.lines("COMMIT")
+    #expect(other.lines("SELECT reltuples::int FROM pg_class WHERE relname = 'm'").last == "50")
+  }
+
   private func rows(_ database: SQLDatabase, of table: String) -> String? {
     database.makeSession().lines("SELECT reltuples::int8 FROM pg_class WHERE relname = '\(table)'").last
   }
