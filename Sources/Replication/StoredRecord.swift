@@ -44,6 +44,8 @@ package final class StoredRecord: @unchecked Sendable {
     return unsafe (realloc(room, header.recordSizeBytes) ?? room, chain)
   }
 
+  /// Sizes are bounded before: a peer's by `largestRecordsSizeBytes`, a transaction's by `WriteBatch.maximumSizeBytes`. Where the
+  /// system refuses so much the process ends, as it does for any array.
   static func allocate(_ sizeBytes: Int) -> UnsafeMutableRawPointer {
     guard let room = unsafe malloc(sizeBytes) else { fatalError("out of memory for a record of \(sizeBytes) bytes") }
     return unsafe room
