@@ -23,10 +23,14 @@ struct Benchmark: Sendable {
 final class Workspace {
   let path: String
   private var count = 0
+  private var closings: [() throws -> Void] = []
 
   init() throws {
-    let base = FileManager.default.fileExists(atPath: "/dev/shm") ? "/dev/shm" : NSTemporaryDirectory()
-    path = base + "/synod-micro-\(getpid())"
+    // A container has 64 MiB there unless it asks for more, may not write there, or shares it with others whose processes have
+    // the same numbers.
+    let memory = "/dev/shm"
+    let isUsable = access(memory, W_OK) == 0 && (try? LinuxDisk().freeSizeBytes(memory)) ?? 0 >= 1 << 30
+    path = (isUsable ? memory : NSTemporaryDirectory()) + "/synod-micro-\(UUID())"
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
   }
 
@@ -36,6 +40,13 @@ final class Workspace {
     let new = path + "/\(count)"
     try FileManager.default.createDirectory(atPath: new, withIntermediateDirectories: true)
     return new
+  }
+
+  /// For what has threads of its own, whose allocations would be counted with a later benchmark's.
+  func closeAfterBenchmark(_ closing: @escaping () throws -> Void) { closings.append(closing) }
+
+  func endBenchmark() throws {
+    while let closing = closings.popLast() { try closing() }
   }
 
   func remove() { try? FileManager.default.removeItem(atPath: path) }

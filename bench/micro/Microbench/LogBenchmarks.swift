@@ -116,6 +116,10 @@ private func openPipeline(_ work: Workspace) throws -> (CommitPipeline, UnsafeRa
   let log = try Log.open(try work.directory(), disk: LinuxDisk())
   let pipeline = CommitPipeline(log: log, clock: LinuxClock())
   pipeline.start(delivering: Sink.only)
+  work.closeAfterBenchmark {
+    try pipeline.close()
+    try log.close()
+  }
   return (pipeline, kept(Array(rowsPayload(1).dropFirst(4))))
 }
 

@@ -62,6 +62,7 @@ struct MicrobenchFailure: Error, CustomStringConvertible {
     for benchmark in chosen {
       let operations = options.counts ? min(benchmark.operations, 2000) : benchmark.operations
       let cost = try benchmark.measure(rounds: options.counts ? 10 : 25, operations: operations, in: workspace)
+      try workspace.endBenchmark()
       costs[benchmark.name] = cost
       if !options.json {
         let time = String(format: "%10.1f ns %8.2f allocations", cost.nanoseconds, cost.allocations)

@@ -89,15 +89,6 @@ private func openTable(_ work: Workspace) throws -> Session {
   let database = try Database.open(at: try work.directory() + "/db")
   try database.execute("CREATE TABLE r (id bigint PRIMARY KEY, value text)")
   try database.execute("INSERT INTO r SELECT g, repeat('v', 100) FROM generate_series(0, 9999) g")
-  let session = try database.makeSession()
-  keptOpen.databases.append(database)
-  return session
+  work.closeAfterBenchmark { try database.close() }
+  return try database.makeSession()
 }
-
-/// Databases stay open until the end.
-///
-/// `@unchecked Sendable`: benchmarks run on the main thread.
-private final class KeptOpen: @unchecked Sendable {
-  var databases: [Database] = []
-}
-private let keptOpen = KeptOpen()
