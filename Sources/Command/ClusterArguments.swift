@@ -47,7 +47,7 @@ struct ClusterArguments: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "What a node that is behind or new takes in a second while others commit; more where that would not be enough, and all that comes while nobody does.",
+      "What a node that is behind or new takes in a second while others commit; more where that would not be enough or commits are few, and all that comes while nobody does. Of a checkpoint the sender decides.",
       valueName: "MiB"))
   var catchUpRate = 2
 

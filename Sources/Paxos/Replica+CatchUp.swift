@@ -69,6 +69,8 @@ extension Replica {
       guard fetch.ballot == promised, fetch.ballot.node == node, log.chain(at: previous.slot) == previous.chain else {
         return send(.missing(purpose: .adopt, previousSlot: previous.slot), to: node, &actions)
       }
+      // Heartbeats make the candidate learn them, and it asks again.
+      if isTooMuchAtOnce(after: previous.slot, through: chosen) { return }
       serve(fetch, through: log.last, limit: .max, to: node, &actions)
     case .repair:
       if previous.slot + 1 < first, !configuration.isWitness(id) {
@@ -146,7 +148,8 @@ extension Replica {
     // After the stop the role may be another.
     if role == .candidate, let adopting = adoptingFrom, let i = peerIndex(adopting) {
       electionDeadline = now + electionTimeout()
-      startAdoption(i, &actions)
+      let wasCut = reply.chosen > chosen && records.reduce(0) { $0 + Int($1.sizeBytes) } > settings.batchBytes / 2
+      if wasCut { startFetch(from: node, &actions) } else { startAdoption(i, &actions) }
     } else if reply.chosen > chosen, fetchPending == nil {
       pace(reply.chosen, records, asked: pending.at)
       fetchMore = node
@@ -169,8 +172,10 @@ extension Replica {
       fetchPace.rate = 0
       return
     }
-    let left = min(head - chosen, 1 << 30) * min(each, 1 << 30)
-    let rate = max(1, settings.catchUpBytesPerSecond, 2 * fetchPace.added + left / 120)
+    fetchPace.mostLeft = max(fetchPace.mostLeft, head - chosen)
+    let left = min(fetchPace.mostLeft, 1 << 30) * min(each, 1 << 30)
+    let factor = fetchPace.addedRecords.map { Settings.catchUpFactor(recordsPerSecond: $0) } ?? 1
+    let rate = max(1, settings.catchUpBytesPerSecond * factor, 2 * fetchPace.added + left / 120)
     fetchPace.rate = rate
     fetchPace.roundTrip = now - min(asked, now)
     // What a late tick held back may come sooner.

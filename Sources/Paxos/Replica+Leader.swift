@@ -80,6 +80,7 @@ extension Replica {
     guard let common = commonPoint(promise), common.slot <= log.last else { return }
     // What it lacks of the chosen log it learns by itself, from anyone; heartbeats tell it to.
     if common.slot + UInt64(settings.fetchEntries) < min(chosen, adoptedEnd) { return }
+    if isTooMuchAtOnce(after: max(common.slot, promise.chosen), through: min(chosen, adoptedEnd)) { return }
     var end = max(adoptedEnd, common.slot)
     if isMutated(PaxosMutant.syncStopsShort), end > common.slot { end = common.slot + (end - common.slot) / 2 }
     let count = Int(end - common.slot)
@@ -92,6 +93,17 @@ extension Replica {
         AcceptSync(
           ballot: promised, previous: common, adoptedEnd: isMutated(PaxosMutant.syncStopsShort) ? end : adoptedEnd,
           chosen: chosen)), to: peers[i].id, records: (common.slot + 1, count), &actions)
+  }
+
+  /// Whether chosen records are better learnt step by step than sent in a message that cannot be cut: few records may be more
+  /// than one holds.
+  func isTooMuchAtOnce(after start: SlotNumber, through end: SlotNumber) -> Bool {
+    var (slot, bytes) = (start, 0)
+    while slot < end, bytes <= 8 * settings.batchBytes {
+      slot += 1
+      bytes += Int(log.entry(at: slot)?.sizeBytes ?? 0)
+    }
+    return bytes > 8 * settings.batchBytes
   }
 
   /// Sends a streaming follower as much as its window allows.
@@ -131,7 +143,7 @@ extension Replica {
   private func bytesInFlight(_ i: Int, adding bytes: Int) -> Bool {
     let entries = peers[i].next - 1 - min(peers[i].match, peers[i].next - 1)
     guard entries > 0 else { return true }
-    if unchosenBytes + bytes <= settings.windowBytes { return true }
+    if peers[i].match >= chosen, unchosenBytes + bytes <= settings.windowBytes { return true }
     var total = bytes
     var slot = peers[i].match + 1
     while slot < peers[i].next {

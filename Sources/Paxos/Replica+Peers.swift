@@ -25,6 +25,10 @@ struct FetchPace: Sendable {
   var movedAt: Ticks = 0
   /// Bytes a second that are added to the log meanwhile.
   var added: UInt64 = 0
+  /// The same in records; nil: not counted yet.
+  var addedRecords: UInt64?
+  /// The most records that were missing this time.
+  var mostLeft: UInt64 = 0
   /// Bytes a second to be asked for; 0: as many as come.
   var rate: UInt64 = 0
   /// How long the last answer took.
@@ -68,6 +72,7 @@ struct FetchPace: Sendable {
     guard let since, now < max(since.at, notBefore) + Self.longest, head >= since.slot else {
       // Another time than the last.
       (self.since, self.head, added, movedAt, rate, begunAt) = ((head, now), head, 0, 0, 0, now)
+      (addedRecords, mostLeft) = (nil, 0)
       return
     }
     hear(head, now)
@@ -75,6 +80,8 @@ struct FetchPace: Sendable {
     let bytes = min(min(head - since.slot, 1 << 30) * min(each, 1 << 30), 1 << 40)
     let rate = bytes * 1_000_000 / (now - since.at)
     added = added == 0 ? rate : (added * 3 + rate) / 4
+    let records = min(head - since.slot, 1 << 30) * 1_000_000 / (now - since.at)
+    addedRecords = ((addedRecords ?? records) * 3 + records) / 4
     self.since = (head, now)
   }
 }
@@ -147,14 +154,14 @@ extension Replica {
     }
   }
 
-  /// The size of the records behind `slot`: counted over the last ones, estimated beyond.
+  /// The size of the records behind `slot`: by a sample where they are many.
   package func bytes(after slot: SlotNumber) -> UInt64 {
     guard slot < log.last else { return 0 }
     let count = log.last - slot
-    let sample = min(count, 1024)
+    let known = max(slot, log.base.slot)
     var sum: UInt64 = 0
     var seen: UInt64 = 0
-    for at in (log.last - sample + 1)...log.last {
+    for at in stride(from: known + 1, through: log.last, by: Int((log.last - known) / 1024) + 1) {
       guard let entry = log.entry(at: at) else { continue }
       sum += UInt64(entry.sizeBytes)
       seen += 1

@@ -32,7 +32,8 @@ package struct Settings: Sendable, Hashable {
   package var overtaking: Ticks = 2_000
   /// Per peer, sent and not yet accepted.
   package var windowEntries = 256
-  package var windowBytes = 64 << 20
+  /// Less than waits for a peer before messages are dropped.
+  package var windowBytes = 48 << 20
   package var batchEntries = 64
   package var batchBytes = 1 << 20
   /// Proposed and not yet chosen; beyond, proposals are refused as `busy`.
@@ -43,6 +44,12 @@ package struct Settings: Sendable, Hashable {
   /// How fast a node that is behind takes old records, in bytes a second, while others commit; faster where that would not be
   /// enough (`pace`).
   package var catchUpBytesPerSecond: UInt64 = 2 << 20
+
+  /// How many times that may be taken beside so many records a second: a trickle leaves disks and processors nearly idle.
+  package static func catchUpFactor(recordsPerSecond: UInt64) -> UInt64 {
+    min(16, max(1, 100 / max(1, recordsPerSecond)))
+  }
+
   /// How many bytes of them it asks for at a time, then; more where the rate and the way to the other node need it.
   package var catchUpStepBytes: UInt64 = 64 << 10
   /// A follower so far behind what is chosen is not streamed to: it fetches, at its own pace. What it then lacks is streamed

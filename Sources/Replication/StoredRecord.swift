@@ -153,7 +153,7 @@ struct RecordCache: Sendable {
 
   init(limitBytes: Int) { self.limitBytes = limitBytes }
 
-  private var first: SlotNumber { head < records.count ? records[head].slot : 0 }
+  var first: SlotNumber { head < records.count ? records[head].slot : 0 }
 
   func record(at slot: SlotNumber) -> StoredRecord? {
     guard head < records.count, slot >= first, slot - first < UInt64(records.count - head) else { return nil }

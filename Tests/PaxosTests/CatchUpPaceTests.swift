@@ -167,6 +167,43 @@ import Testing
     #expect(follower.wanted == 0)
   }
 
+  /// A new leader does not put all that a follower lacks into one message, where few records are many bytes.
+  @Test(arguments: [0, 1] as [UInt32]) func largeRecordsAreLearnt(mebibytes: UInt32) throws {
+    var node = try Follower(head: 200, sizeBytes: mebibytes << 20 + 100)
+    node.answer(head: 200, records: 200)
+    var (replica, actions) = (node.replica, Actions())
+    replica.campaignNow(now: node.now, into: &actions)
+    replica.persisted(try #require(actions.persists.last?.token), now: node.now, into: &actions)
+    /// The records that are sent in answer to the promise of one who has learnt so many.
+    func sent(toHolderOf slot: SlotNumber) throws -> UInt32 {
+      let end = ChainPoint(slot: slot, chain: Chain(high: 5, low: slot))
+      let promise = Promise(
+        ballot: replica.promised, accepted: .zero, last: slot, chosen: slot, samples: [end], certain: true,
+        leaseRemaining: 0, leaseBallot: .zero)
+      let message = Message(
+        cluster: RareMomentTests.cluster, from: NodeID(3), to: NodeID(1), epoch: 1, content: .vow(.promise(promise)))
+      actions.reset()
+      let refusal = replica.receive(message, now: node.now, into: &actions)
+      try #require(refusal == nil && replica.isLeader)
+      return actions.notices.reduce(0) { $0 + $1.recordCount }
+    }
+    #expect(try sent(toHolderOf: 1) == (mebibytes == 0 ? 199 : 0))
+    if mebibytes > 0 { #expect(try sent(toHolderOf: 196) == 4) }
+  }
+
+  @Test func aTrickleHoldsLittleBack() throws {
+    var follower = try Follower(head: 100_000, sizeBytes: 1024)
+    var start: SlotNumber = 0
+    for step in 0..<200 as Range<UInt64> {
+      // Five records a second.
+      if step == 100 { start = follower.last }
+      if follower.asks() { follower.answer(head: 100_000 + step / 20, records: max(1, follower.wanted)) }
+      follower.wait(10_000)
+    }
+    let times = (follower.last - start) * 1024 / Settings().catchUpBytesPerSecond
+    #expect((10...17).contains(times))
+  }
+
   /// What is large is waited for long; but not when others no longer commit, for then it may be this node that they wait for.
   @Test func nobodyWaitsForThePace() throws {
     func paced() throws -> Follower {

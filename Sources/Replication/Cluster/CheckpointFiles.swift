@@ -116,11 +116,21 @@ struct RateLimit {
 package struct Movement {
   private var slot: UInt64 = 0
   private var movedAt: UInt64?
+  private var counted: (slot: UInt64, at: UInt64)?
+  /// Nil until it has been watched for half a second.
+  package private(set) var recordsPerSecond: UInt64?
 
   package init() {}
 
   /// Whether it grew within `nanoseconds` before `now`. Unknown counts as yes.
   package mutating func isRecent(_ slot: UInt64, within nanoseconds: UInt64, now: UInt64) -> Bool {
+    let since = counted ?? (slot: slot, at: now)
+    let milliseconds = (now &- since.at) / 1_000_000
+    counted = milliseconds < 500 ? since : (slot, now)
+    // Over a long time it says nothing of now.
+    if milliseconds >= 500 {
+      recordsPerSecond = milliseconds < 5000 ? (slot - min(slot, since.slot)) * 1000 / milliseconds : nil
+    }
     if slot != self.slot || movedAt == nil { (self.slot, movedAt) = (slot, now) }
     return now &- (movedAt ?? now) < nanoseconds
   }

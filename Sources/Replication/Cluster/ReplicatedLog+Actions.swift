@@ -93,7 +93,16 @@ extension ReplicatedLog {
   }
 
   func request(_ service: Service) {
-    services.withLock { $0.append(service) }
+    services.withLock { services in
+      // What takes long to read is asked for again meanwhile.
+      if case .serve(let new) = service {
+        services.removeAll { waiting in
+          guard case .serve(let old) = waiting else { return false }
+          return old == new
+        }
+      }
+      services.append(service)
+    }
     serviceWord.increment()
     serviceWord.wake(1)
   }

@@ -70,7 +70,9 @@ extension ReplicatedLog {
     let isMoving = movement.isRecent(
       target.load(ordering: .acquiring), within: options.settings.election * 1000, now: clock.bootNanoseconds)
     let most = options.checkpointSizeBytesPerSecond
-    return isMoving ? min(most, max(options.pacedCheckpointSizeBytesPerSecond, sizeBytes / 120)) : most
+    let factor = movement.recordsPerSecond.map { Settings.catchUpFactor(recordsPerSecond: $0) } ?? 1
+    return isMoving
+      ? min(most, max(min(most, options.pacedCheckpointSizeBytesPerSecond, 1 << 50) * factor, sizeBytes / 120)) : most
   }
 
   private func answer(_ request: TransferMessage, _ sending: inout Sending) {

@@ -78,11 +78,11 @@ extension ReplicatedLog {
     return core.withLock { $0.replica.bytes(after: applied) }
   }
 
-  /// How old the first record is that a peer has not, in seconds, by the leader's clock; nil where it is no longer in
-  /// memory.
+  /// How old the first record is that a peer has not, in seconds, by the leader's clock. Where it has left memory, the
+  /// age of the oldest that is there.
   package func lagSeconds(of peer: PeerStatus) -> Double? {
     let (last, time) = core.withLock { core in
-      (core.replica.last, core.cache.record(at: peer.matched + 1)?.header.leaderTime)
+      (core.replica.last, core.cache.record(at: max(peer.matched + 1, core.cache.first))?.header.leaderTime)
     }
     if peer.matched >= last { return 0 }
     guard let time else { return nil }
@@ -177,7 +177,10 @@ extension ReplicatedLog {
     let near = log.lastSlot(leaving: options.nearLogSizeBytes)
     let floor = max(transferFloor.load(ordering: .acquiring), bound.rawValue)
     enter { core in
-      let lagging = max(core.replica.slowestPeer, retained.rawValue)
+      // After a crash a peer knows somewhat less to be chosen than it has said.
+      let slowest = core.replica.slowestPeer
+      let needed = slowest <= near.rawValue ? slowest - min(slowest, 1024) : slowest
+      let lagging = max(needed, retained.rawValue)
       let point = min(slot.rawValue, lagging, floor)
       guard point > 0,
         let chain = core.replica.chain(at: point) ?? self.log.chain(at: Slot(point)).map({ Chain($0) })

@@ -27,6 +27,11 @@ extension SQLSession {
     options.isReadOnly = true
     options.isLocal = true
     guard options.isolation == .serializable, options.asOf == nil else { return }
+    // The record that calls a commit safe comes up to 100 ms behind it.
+    for _ in 0..<400 {
+      if database.manager.safeVersion?.rawValue ?? 0 >= requiredVersion { break }
+      try sleep(microseconds: 5000)
+    }
     guard let safe = database.manager.safeVersion else {
       throw SQLError(
         SQLState(rawValue: "57P03"), "no snapshot that is safe for serializable reads is known to this node yet",
