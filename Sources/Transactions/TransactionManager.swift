@@ -145,8 +145,10 @@ package final class TransactionManager: Sendable {
   /// Every lock that is held or waited for now, for a system view. O(locks).
   package func locks() -> [LockInformation] { lockTable.information() }
 
-  /// The sessions that wait for a lock, with those that each waits for. Costs nothing for locks that are held.
-  package func waitingSessions() -> [UInt64: [UInt64]] { lockTable.waitingSessions() }
+  /// The sessions that wait for a lock, and those that one of them waits for. Costs nothing for locks that are held.
+  package func waitingSessions(holdersOf session: UInt64? = nil) -> [UInt64: [UInt64]] {
+    lockTable.waitingSessions(holdersOf: session)
+  }
 
   /// Whether a transaction of the session waits for a lock, or for a safe snapshot. O(waiting transactions).
   package func isWaiting(session: UInt64) -> Bool {

@@ -127,13 +127,21 @@ function tree(waits, list) {
   const first = [...waiters.keys()].filter((holder) => !waiting.has(holder));
   const statement = (pid) => short(list.find((row) => row.pid === pid)?.query, 120);
   const what = (wait) => `waits for ${wait.relation ?? "a lock"} ${short(wait.key ?? "", 80)} ${wait.strength}`;
-  const branch = (pid, wait, seen) => make("li", {},
+  // In a circle nobody is first; the server ends it with a deadlock in a moment.
+  const roots = first.length ? first : [...waiting].slice(0, 1);
+  // Each session stands once, as near to a holder as it can: in a queue everybody waits for all before it.
+  const below = new Map(roots.map((pid) => [pid, []]));
+  for (const [pid, own] of below) {
+    for (const wait of waiters.get(pid) ?? []) {
+      if (below.has(wait.session)) continue;
+      below.set(wait.session, []);
+      own.push(wait);
+    }
+  }
+  const branch = (pid, wait) => make("li", {},
     make("div", { class: "step" },
       make("strong", {}, `session ${pid} `), wait ? what(wait) : "holds what others wait for",
       make("div", { class: "soft mono" }, statement(pid))),
-    seen.has(pid) || !waiters.has(pid) ? null
-      : make("ul", {}, waiters.get(pid).map((next) => branch(next.session, next, new Set([...seen, pid])))));
-  // In a circle nobody is first; the server ends it with a deadlock in a moment.
-  const roots = first.length ? first : [...waiting].slice(0, 1);
-  return make("ul", { class: "plan" }, roots.map((pid) => branch(pid, null, new Set())));
+    below.get(pid).length ? make("ul", {}, below.get(pid).map((next) => branch(next.session, next))) : null);
+  return make("ul", { class: "plan" }, roots.map((pid) => branch(pid, null)));
 }

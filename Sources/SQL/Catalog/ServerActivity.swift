@@ -274,15 +274,17 @@ extension FunctionRegistry {
     }
     define("pg_blocking_pids", [.int4], TypeID.int4.info.array ?? .text) { a, c throws(SQLError) in
       let process = UInt64(bitPattern: a[0].int)
-      let blockers = try CatalogCall.context(c).manager?.waitingSessions()[process] ?? []
+      let blockers = try CatalogCall.context(c).manager?.waitingSessions(holdersOf: process)[process] ?? []
       let values = Set(blockers).subtracting([process]).sorted().map { Value(Int64(bitPattern: $0)) }
       let dimensions = values.isEmpty ? [] : [(length: values.count, lowerBound: 1)]
       return try ArrayBuilder.make(values, element: .int4, dimensions: dimensions, c.arena)
     }
     // Views of activity are read anew by each statement: there is nothing to clear, but programs that poll them call this.
     define("pg_stat_clear_snapshot", [], .void, .volatile) { _, _ throws(SQLError) in .nothing }
-    define("pg_postmaster_start_time", [], .timestamptz, .stable) { _, c throws(SQLError) in
-      Value(try CatalogCall.context(c).server?.startTime ?? c.statementTime)
+    for name in ["pg_postmaster_start_time", "pg_conf_load_time"] {
+      define(name, [], .timestamptz, .stable) { _, c throws(SQLError) in
+        Value(try CatalogCall.context(c).server?.startTime ?? c.statementTime)
+      }
     }
   }
 }

@@ -304,7 +304,6 @@ extension FunctionRegistry {
     define("pg_size_pretty", [.int8], .text) { a, c throws(SQLError) in
       Value(c.arena.copy(CatalogCall.size(a[0].int)))
     }
-    define("pg_postmaster_start_time", [], .timestamptz, .stable) { _, c throws(SQLError) in Value(c.statementTime) }
     // Addresses are text: there is no type inet.
     define("inet_client_addr", [], .text, .stable) { _, c throws(SQLError) in
       guard let own = try CatalogCall.activity(c), !own.clientAddress.isEmpty else { return .null }
@@ -316,7 +315,6 @@ extension FunctionRegistry {
     }
     define("inet_server_addr", [], .text, .stable) { _, _ throws(SQLError) in .null }
     define("inet_server_port", [], .int4, .stable) { _, _ throws(SQLError) in .null }
-    define("pg_conf_load_time", [], .timestamptz, .stable) { _, c throws(SQLError) in Value(c.statementTime) }
   }
 }
 

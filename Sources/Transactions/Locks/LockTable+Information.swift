@@ -35,13 +35,14 @@ extension LockTable {
     }
   }
 
-  /// The sessions that wait, with those that each waits for.
-  func waitingSessions() -> [UInt64: [UInt64]] {
+  /// The sessions that wait, with those that each waits for. A queue has the square of its length of those, so they are told of
+  /// one session, if any.
+  func waitingSessions(holdersOf session: UInt64?) -> [UInt64: [UInt64]] {
     waitLatch.lock()
     defer { waitLatch.unlock() }
     let waiters = unsafe waiting.map { unsafe $0.takeUnretainedValue() }
     return Dictionary(
-      waiters.map { ($0.reference.session, blockers(of: $0).map(\.session)) }
+      waiters.map { ($0.reference.session, $0.reference.session == session ? blockers(of: $0).map(\.session) : []) }
         + standingBack.map { ($0.session, $1.holders.map(\.session)) }, uniquingKeysWith: +)
   }
 
