@@ -142,7 +142,7 @@ struct LogRecovery {
     }
     guard mayBeUnused else { throw damage }
     // The header is durable before the first frame is written: a frame of this number proves that there was a header.
-    if case .frame = try scanner.find(at: UInt64(SegmentHeader.sizeBytes), sequence: sequence, salt: nil) {
+    if case .frame = try scanner.find(at: UInt64(SegmentHeader.sizeBytes), sequence: sequence, salt: nil, ahead: 0) {
       throw damage
     }
     return nil
@@ -222,16 +222,17 @@ struct LogRecovery {
   private func judgeEnd(_ scanner: SegmentScanner, _ path: String, _ log: inout RecoveredLog) throws(LogError) {
     log.remains = nil
     guard !options.isMutated(LogMutants.truncatesOnDamage) else { return }
+    // Stale bytes of a recycled file are left alone; what should be zeros becomes zeros again.
+    if !log.header.isRecycled {
+      guard let last = try scanner.lastNonZeroBlock(from: log.end) else { return }
+      log.remains = log.end..<last + UInt64(logBlockSizeBytes)
+    }
     if let proof = try scanner.proofOfMore(
       from: log.end, than: log.end, log.header, number: log.nextFrame, previousChecksum: log.previousChecksum)
     {
       throw corrupt(
         path, log.end, "\(log.ending.reason), though the frame at offset \(proof) proves that there was one",
         log.ending.expected, log.ending.found)
-    }
-    // Stale bytes of a recycled file are left alone; what should be zeros becomes zeros again.
-    if !log.header.isRecycled, let last = try scanner.lastNonZeroBlock(from: log.end) {
-      log.remains = log.end..<last + UInt64(logBlockSizeBytes)
     }
   }
 }

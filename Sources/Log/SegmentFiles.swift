@@ -206,11 +206,16 @@ final class SegmentFiles: Sendable {
     }
   }
 
-  /// `wanted` where the file system has that much beyond the reserve; at a pinch the smallest useful size.
+  /// A segment or spare takes one part in so many of the free space.
+  private static let shareOfFree: UInt64 = 32
+
+  /// `wanted` where the file system has plenty beyond the reserve; at a pinch the smallest useful size.
   private func affordableSize(_ wanted: UInt64, _ needed: UInt64) throws(DiskError) -> UInt64 {
     let free = try disk.freeSizeBytes(directory)
-    if free >= wanted &+ options.reserveSizeBytes { return wanted }
     let least = max(needed, UInt64(options.firstSegmentSizeBytes))
+    var size = wanted
+    while size > least, size > free / Self.shareOfFree { size = max(least, UInt64(roundedToBlock(Int(size / 2)))) }
+    if free >= size &+ options.reserveSizeBytes { return size }
     if free >= least &+ options.reserveSizeBytes { return least }
     throw DiskError(.noSpace, operation: "make a log segment in", path: directory)
   }
@@ -333,8 +338,11 @@ final class SegmentFiles: Sendable {
   /// Makes a segment that is no longer needed a spare, or removes it where there are enough, or where it is far from what a
   /// log of `retained` bytes needs; durable on return.
   func recycle(_ segment: SegmentInfo, retained: UInt64) throws(DiskError) {
+    // Spares save time, which is worth nothing on a full disk.
+    let most = ((try? disk.freeSizeBytes(directory)) ?? .max) / Self.shareOfFree
+    while let spare = takeSpare(atLeast: most + 1) { try? disk.remove(path(.spare(spare.id))) }
     let id: UInt64? = state.withLock { state in
-      guard state.spares.count < options.spareSegments, segment.isFilled,
+      guard segment.fileSizeBytes <= most, state.spares.count < options.spareSegments, segment.isFilled,
         segment.fileSizeBytes <= UInt64(options.segmentSizeBytes),
         segment.fileSizeBytes * 2 >= plannedSizeBytes(retained: retained)
       else { return nil }

@@ -98,7 +98,8 @@ final class SegmentScanner {
   }
 
   func readHeader() throws(LogError) -> SegmentHeader.Reading {
-    unsafe SegmentHeader.read(try bytes(at: 0, SegmentHeader.sizeBytes))
+    unsafe SegmentHeader.read(
+      try bytes(at: 0, SegmentHeader.sizeBytes, ahead: SegmentHeader.sizeBytes + logBlockSizeBytes))
   }
 
   /// What is at `offset`, for a segment with this sequence number. `salt` nil accepts any (when the header is unreadable).

@@ -40,6 +40,8 @@ final class Core: Sendable {
   private let mender: TableMender?
   /// Keeps earlier states, if that is asked for.
   private let history: HistoryKeeper?
+  /// Not with a history: the exact times of commits come from replaying them.
+  private let shortensReplay: Bool
   private let isClosed = Atomic(false)
 
   /// Opens the directory, recovers, and replays what the tables lack. The directory of a cluster's stopped node is opened to
@@ -49,6 +51,7 @@ final class Core: Sendable {
   {
     self.path = path
     temporaryDisk = disk
+    shortensReplay = !options.isReadOnly && options.historyNanoseconds == 0 && !(disk is MemoryDisk)
     let bridge = Bridge()
     let opening: LoneOpening
     do throws(LogError) { opening = try LoneOpening(path, disk, options, tuning) } catch {
@@ -59,6 +62,8 @@ final class Core: Sendable {
       var engineOptions = options.engineOptions()
       tuning.engine(&engineOptions)
       engineOptions.keepsHistory = true
+      engineOptions.areGroupsAdmitted = true
+      if engineOptions.background { engineOptions.leastFreeSizeBytes = 4 << 20 }
       // The same for the log: a flush may come before it is known who needs what.
       log.keep(afterVersion: .zero)
       // A flush waits for the log; what is flushed, the log may forget.
@@ -67,8 +72,9 @@ final class Core: Sendable {
       engineOptions.logSizeBytes = { [log] slot in log.reach(of: slot) }
       var times = VersionTimes()
       engine = try opening.openEngine(path, engineOptions, &times)
-      // Nobody else changes it.
-      times.note(engine.visibleVersion, at: clock.wallNanoseconds)
+      // So it has been since the last record was made, where the log knows when that was.
+      let last = log.state.leaderTime
+      times.note(engine.visibleVersion, at: last > 0 ? last : clock.wallNanoseconds)
       commits = CommitPipeline(log: log, clock: clock, options: tuning.pipeline)
       replicated = nil
       var transactionOptions = tuning.transactions
@@ -100,6 +106,7 @@ final class Core: Sendable {
     self.disk = disk
     temporaryDisk = disk
     refusal = nil
+    shortensReplay = false
     let bridge = Bridge()
     var opening: ClusterOpening
     do throws(LogError) {
@@ -111,6 +118,8 @@ final class Core: Sendable {
       tuning.engine(&engineOptions)
       engineOptions.keepsHistory = true
       engineOptions.ensureDurable = { slot in try bridge.log?.waitUntilDurable(slot) }
+      // More than the log leaves free: it must still take the commits that delete.
+      if engineOptions.background { engineOptions.leastFreeSizeBytes = 3 * tuning.log.reserveSizeBytes / 2 }
       engineOptions.onFlush = { slot in bridge.replicated?.flushed(slot) }
       engineOptions.onDamage = { error in bridge.mender?.found(error) }
       engineOptions.logSizeBytes = { [log] slot in log.reach(of: slot) }
@@ -157,6 +166,8 @@ final class Core: Sendable {
     mender?.stop()
     scrubber?.stop()
     do { try commits.close() } catch { failure = error }
+    // If it fails, the log has it all.
+    if shortensReplay, failure == nil { try? engine.shortenReplay() }
     engine.close()
     do { try log.close() } catch { failure = failure ?? error }
     if let failure { throw DatabaseError(opening: path, failure) }

@@ -29,6 +29,8 @@ struct LoneOpening {
   init(_ path: String, _ disk: any Disk, _ options: DatabaseOptions, _ tuning: CoreTuning) throws(LogError) {
     var logOptions = tuning.log
     logOptions.creates = options.createsIfMissing
+    // Commits are refused while there is room to flush them. A follower cannot refuse any.
+    logOptions.reserveSizeBytes = min(logOptions.reserveSizeBytes, 256 << 10)
     showsUnchosen = tuning.showsUnchosen
     do throws(LogError) {
       log = try Log.open(path, disk: disk, options: logOptions)

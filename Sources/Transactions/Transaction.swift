@@ -92,6 +92,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   var certifierPlace: Int = -1
   /// The prepared transaction in the certifier's graph that its commit ends.
   var ending: PreparedLocks?
+  /// It commits what is prepared, which may take the last of the disk.
+  var isPromised = false
 
   init(manager: TransactionManager, id: UInt64, options: TransactionOptions) {
     self.manager = manager

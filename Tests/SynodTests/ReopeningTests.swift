@@ -34,6 +34,23 @@ import Testing
     try database.close()
   }
 
+  @Test(arguments: [10, 40_000]) func closingLeavesLittleToReplay(rows: Int) throws {
+    let path = NSTemporaryDirectory() + "synod-reopening-\(UInt64.random(in: 0 ... .max))"
+    defer { try? FileManager.default.removeItem(atPath: path) }
+    var database = try Database.open(at: path)
+    try database.execute("CREATE TABLE t AS SELECT g, repeat('x', 60) FROM generate_series(1, \(rows)) g")
+    let version = try database.query("SELECT synod_snapshot_version()").rows[0][0].int ?? 0
+    try database.execute("UPDATE t SET g = 0 WHERE g = 1")
+    try database.close()
+    // The state is known to have been the same while it was closed.
+    let time = try Database.inMemory().query("SELECT clock_timestamp()::text").rows[0][0].text ?? ""
+    database = try Database.open(at: path)
+    defer { try? database.close() }
+    #expect((database.statistics.tableBytes > 0) == (rows > 10))
+    #expect(try database.query("SELECT min(g) FROM t AS OF VERSION \(version)").rows[0][0] == .int(1))
+    #expect(try database.query("SELECT count(*) FROM t AS OF SYSTEM TIME '\(time)'").rows[0][0] == .int(Int64(rows)))
+  }
+
   /// The bytes of the segments in use.
   private func logSize(_ path: String) throws -> UInt64 {
     try FileManager.default.contentsOfDirectory(atPath: path + "/log").filter { $0.hasSuffix(".log") }

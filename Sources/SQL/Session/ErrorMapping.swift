@@ -71,7 +71,10 @@ extension SQLError {
   private init(_ error: CommitError) {
     switch error {
     case .diskFull(let message):
-      self.init(.diskFull, message, hint: "Free some space; writes resume by themselves.")
+      self.init(
+        .diskFull, message,
+        hint:
+          "Free some space, or drop, truncate or delete in portions and run VACUUM FULL; writes resume by themselves.")
     case .failed(let message): self.init(.ioError, message)
     case .restarted(let message):
       self.init(.serializationFailure, "transaction restarted: \(message)", hint: "Run the transaction again.")
@@ -133,6 +136,7 @@ extension SQLError {
     case .corruption: self.init(.dataCorrupted, "\(error)")
     case .snapshotTooOld: self.init(.snapshotTooOld, "\(error)", hint: "Begin a new transaction.")
     case .full: self.init(.diskFull, "\(error)", hint: "Writing resumes by itself when there is space.")
+    case .disk(let cause) where cause.kind == .noSpace: self.init(.diskFull, "\(error)", hint: "Free some space.")
     case .closed: self.init(.adminShutdown, "the database is being closed")
     case .interrupted: self = SQLError.interruption(StopSignal.current)
     case .disk, .unsupportedFormat, .malformedGroup, .stopped: self.init(.ioError, "\(error)")

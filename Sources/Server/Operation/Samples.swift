@@ -42,6 +42,7 @@ package enum MetricNames {
     "synod_flushes_total": "Memtables written to tables.",
     "synod_compactions_total": "Merges of tables.",
     "synod_compaction_bytes_total": "Bytes that merges wrote.",
+    "synod_disk_short": "Whether the last commit that asked for disk space was refused.",
     "synod_database_size_bytes": "Bytes in tables.",
     "synod_slot_log_bytes": "Bytes of the log that stay for replication slots alone.",
     "synod_build_info": "The version that runs.",
@@ -131,6 +132,7 @@ extension Server {
         MetricSample("synod_flushes_total", .counter, Double(statistics.flushes)),
         MetricSample("synod_compactions_total", .counter, Double(statistics.compactions)),
         MetricSample("synod_compaction_bytes_total", .counter, Double(statistics.compactionBytesWritten)),
+        MetricSample("synod_disk_short", .gauge, manager.isShortOfSpace ? 1 : 0),
         MetricSample("synod_database_size_bytes", .gauge, Double(statistics.tableBytes)),
         MetricSample("synod_slot_log_bytes", .gauge, Double(manager.keptLogSizeBytes)),
       ]

@@ -11,6 +11,7 @@ final class CompactionControl: @unchecked Sendable {
   private let state = Mutex(CompactionStatistics())
   /// What is to be cleared when nothing else is due.
   let litter = Mutex<LitterPlaces?>(nil)
+  let hiddenShares = Mutex(HiddenShares())
   private let stopping = Atomic<Bool>(false)
   /// Changes whenever there may be something to do.
   private let signal = FutexWord()

@@ -30,17 +30,22 @@ extension TableStore {
       }
       let horizon = options.horizon(true)
       guard let plan = picker(set, horizon).pick(clearing: litter) else { return false }
-      try carryOut(plan, set, horizon)
+      if hasRoom(for: plan) {
+        try carryOut(plan, set, horizon)
+      } else if try !makeDo(without: plan, litter, set, horizon) {
+        throw .disk(DiskError(.noSpace, operation: "merge tables in", path: tablesDirectory))
+      }
       return true
     }
   }
 
-  /// One compaction towards clearing these places, or a more urgent one; false when they are clear.
+  /// One compaction towards clearing these places, or a more urgent one; false when they are as clear as there is room to make them.
   func compactOnce(clearing places: LitterPlaces) throws(StorageError) -> Bool {
     try compaction.run { () throws(StorageError) in
       let set = current
       let picker = picker(set, options.horizon(true))
       guard !picker.isClear(places), let plan = picker.pick(clearing: places) else { return false }
+      guard hasRoom(for: plan) else { return try makeDo(without: plan, places, set, picker.horizon) }
       try carryOut(plan, set, picker.horizon)
       return true
     }
@@ -93,7 +98,7 @@ extension TableStore {
 
   // MARK: Carrying out
 
-  private func carryOut(_ plan: CompactionPlan, _ set: TableSet, _ horizon: Version) throws(StorageError) {
+  func carryOut(_ plan: CompactionPlan, _ set: TableSet, _ horizon: Version) throws(StorageError) {
     var edit = ManifestEdit()
     for (level, tables) in plan.inputs.sorted(by: { $0.key < $1.key }) {
       edit.removed += tables.map { ManifestEdit.Removal(level: level, number: $0.number) }
@@ -108,7 +113,10 @@ extension TableStore {
       edit.added = plan.inputs.values.joined().map { ManifestEdit.Addition(level: plan.outputLevel, table: $0) }
     case .merge:
       change.merges = 1
-      let outputs = try merge(plan, set, horizon, &change)
+      var outputs = try merge(plan, set, horizon, &change)
+      if plan.outputLevel == 0, let newest = plan.inputs[0]?.map(\.sequence).max() {
+        for index in outputs.indices { outputs[index].sequence = newest }
+      }
       // What is gone must be known after a restart.
       edit.garbageFloor = horizon
       edit.added = outputs.map { ManifestEdit.Addition(level: plan.outputLevel, table: $0) }
@@ -125,7 +133,11 @@ extension TableStore {
     var builder = RangeDeletionBuilder()
     for table in inputs.joined() { builder.add(table.rangeDeletions) }
     let deletions = builder.build()
-    let deeper = set.levels[(plan.outputLevel + 1)...].map { $0.map(\.metadata) }
+    var deeper = set.levels[(plan.outputLevel + 1)...].map { $0.map(\.metadata) }
+    if plan.outputLevel == 0 {
+      // Its inputs are the newest of that level: the others lie below.
+      deeper += set.levels[0].dropLast(inputs.count).map { [$0.metadata] }
+    }
     var filter = GarbageFilter(horizon: horizon, deeper: deeper, deletions: deletions, options: options.table)
     var limits = TableOutput.Limits()
     if let below = deeper.first {

@@ -9,7 +9,7 @@ internal import Synchronization
 //
 // 1. One flush at a time, oldest memtable first.
 // 2. After an error nothing has changed: the memtable waits and is read on; the background tries again. While it waits,
-//    writes go on until twice `waitingMemtables` wait; then they are refused with the reason.
+//    commits are admitted until `waitingMemtables` wait, and a leader's groups taken until twice as many do.
 // 3. Versions that no snapshot can ask for any more are left out: a key that is written all the time costs one entry. The
 //    horizon that this used is stored in the same edit, so that it is known after a restart.
 
@@ -20,6 +20,7 @@ extension Engine {
       let (waiting, failure) = writer.withLock { ($0.waiting.first, $0.failure) }
       if let failure, failure == .closed { throw failure }
       guard let waiting else { return nil }
+      defer { headroom.takenSizeBytes.store(0, ordering: .relaxed) }
       try writeTables(waiting)
       writer.withLock { writer in
         writer.waiting.removeFirst()
@@ -27,6 +28,7 @@ extension Engine {
         writer.flushed = waiting.position
         writer.flushes += 1
         writer.flushFailure = nil
+        headroom.isFlushFailing.store(false, ordering: .relaxed)
         installState(&writer)
       }
       progress.increment()
@@ -39,6 +41,20 @@ extension Engine {
     guard let flushed else { return false }
     options.onFlush(flushed.slot)
     return true
+  }
+
+  /// Before closing: flushes what would take the next opening longer to replay than the rest of it takes. Less is left to the log,
+  /// so that a program which opens for each change does not make a table of each.
+  package func shortenReplay() throws(StorageError) {
+    let isLong = writer.withLock { writer in
+      if writer.active.isEmpty { return !writer.waiting.isEmpty }
+      return !writer.waiting.isEmpty || writer.active.usedBytes >= 2 << 20 || loggedSizeBytes(writer) >= 4 << 20
+    }
+    // A large load would keep who closes waiting for minutes.
+    guard isLong, unflushed().sizeBytes <= 512 << 20 else { return }
+    // The next to open it may keep a history.
+    garbageFloor = oldestReadable
+    try flush()
   }
 
   private func writeTables(_ waiting: WaitingMemtable) throws(StorageError) {
@@ -96,6 +112,9 @@ extension Engine {
 
   /// Flushes what waits, and returns how long to wait before the next attempt.
   private func flushInBackground() -> UInt64 {
+    // Others write to the disk too.
+    headroom.allowanceBytes.store(0, ordering: .relaxed)
+    let start = LinuxClock().bootNanoseconds
     do throws(StorageError) {
       while try flushOldest() {}
       _ = try clearLitter()
@@ -104,13 +123,17 @@ extension Engine {
     } catch {
       writer.withLock { writer in
         writer.flushFailure = error
+        headroom.isFlushFailing.store(true, ordering: .relaxed)
+        headroom.allowanceBytes.store(0, ordering: .relaxed)
         // A full or failing disk may recover; nothing else does.
         if case .disk = error { return }
         writer.failure = writer.failure ?? .stopped(reason: "\(error)")
       }
       progress.increment()
       progress.wake()
-      return options.flushRetryNanoseconds
+      // Each attempt fills the disk, for other programs too.
+      let rest = options.flushRetryNanoseconds
+      return min(max(rest, 10 * (LinuxClock().bootNanoseconds - start)), 20 * rest)
     }
   }
 }

@@ -12,10 +12,7 @@ extension Engine {
   /// The bytes that the entries of `range` take, about.
   package func sizeBytes(of range: KeyRange) throws(StorageError) -> UInt64 {
     let state = states.current
-    if range == .all {
-      let inMemory = state.memtables.reduce(0) { $0 + ($1.count > 0 ? UInt64($1.usedBytes) : 0) }
-      return inMemory + state.tables.sizeBytes
-    }
+    if range == .all { return state.memtableSizeBytes + state.tables.sizeBytes }
     var size = try state.sizeBytes(of: range)
     for interval in state.staged.joined() {
       let upper = range.upper.map { interval.range.lower + $0 } ?? interval.range.upper
@@ -32,6 +29,8 @@ extension Engine {
 }
 
 extension ReadState {
+  var memtableSizeBytes: UInt64 { memtables.reduce(0) { $0 + ($1.count > 0 ? UInt64($1.usedBytes) : 0) } }
+
   fileprivate func sizeBytes(of range: KeyRange) throws(StorageError) -> UInt64 {
     var size = try tables.sizeBytes(of: range)
     let lower = OwnedBytes(range.lower)

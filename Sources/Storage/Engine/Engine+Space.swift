@@ -31,7 +31,7 @@ extension Engine {
       let now = LinuxClock().bootNanoseconds
       guard now - last.time >= options.spaceLookNanoseconds else { return nil }
       last.time = now
-      guard exchange(&last.flushed, with: flushed) == flushed else { return nil }
+      guard exchange(&last.flushed, with: flushed) == flushed || isShortOfSpace else { return nil }
       return exchange(&last.horizon, with: horizon) == horizon ? nil : last.cleared
     }
     guard let cleared, !options.isFrozen else { return }
@@ -48,7 +48,7 @@ extension Engine {
 
   private func worthClearing(after cleared: Version, upTo horizon: Version) throws(StorageError) -> [KeyRange]? {
     let state = states.current
-    let enough = max(options.leastHiddenSizeBytes, min(state.tables.sizeBytes / 8, 1 << 30))
+    let enough = isShortOfSpace ? 1 << 20 : max(options.leastHiddenSizeBytes, min(state.tables.sizeBytes / 8, 1 << 30))
     guard state.tables.sizeBytes >= enough else { return nil }
     var builder = RangeDeletionBuilder()
     for some in state.memtables.flatMap(\.rangeDeletions) + state.tables.rangeDeletions(in: .all) { builder.add(some) }

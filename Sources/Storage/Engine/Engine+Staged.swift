@@ -303,6 +303,8 @@ final class TakenWrites {
     try cursor.next()
     // There may be very many, and whoever closes the store waits for the flush.
     count += 1
+    guard count & 63 == 0 else { return }
+    engine.headroom.takenSizeBytes.store(output.sizeBytes, ordering: .relaxed)
     if count & 1023 == 0, engine.writer.withLock({ $0.failure == .closed }) { throw .closed }
   }
 }

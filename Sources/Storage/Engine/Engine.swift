@@ -27,6 +27,7 @@ package final class Engine: Sendable {
   let gaps: Gaps
   let litter: Litter
   let spaceLook = Mutex(SpaceLook())
+  let headroom = Headroom()
   /// Held by the flush that runs.
   let flushing = Mutex<Void>(())
   let flusher = RepeatingThread()
@@ -113,6 +114,7 @@ package final class Engine: Sendable {
     tables.table = options.tables
     tables.compaction = options.compaction
     tables.blockCacheSizeBytes = options.blockCacheSizeBytes
+    tables.leastFreeSizeBytes = options.leastFreeSizeBytes
     tables.background = options.background
     tables.horizon = { collects in collects ? snapshots.collect() : snapshots.collectable }
     tables.onInstall = { link.tablesChanged() }
@@ -216,8 +218,8 @@ package final class Engine: Sendable {
       guard writer.waiting.isEmpty, isLogLong(writer, slot) else { return true }
     }
     if !mayRotate(writer) {
-      if case .disk(let reason) = writer.flushFailure { throw .full(reason: reason) }
-      return false
+      guard case .disk(let reason) = writer.flushFailure else { return false }
+      guard options.areGroupsAdmitted else { throw .full(reason: reason) }
     }
     let group = Memtable.bound(operations: operations, payloadSizeBytes: payloadSizeBytes)
     rotate(&writer, groupSizeBytes: group)
@@ -228,11 +230,16 @@ package final class Engine: Sendable {
   /// Whether the active memtable is to be flushed for the length of the log alone: by how much that has grown since the
   /// memtable took its first group.
   private func isLogLong(_ writer: borrowing Writer, _ slot: Slot) -> Bool {
-    let size = options.logSizeBytes(slot)
-    guard size > writer.logSizeBytes, writer.logSizeBytes > 0 else { return false }
-    let grown = size - writer.logSizeBytes
+    let grown = loggedSizeBytes(writer, through: slot)
+    guard grown > 0 else { return false }
     if grown >= options.flushAfterLogBytes { return true }
     return grown >= options.flushAfterPaddedLogBytes && grown / 4 >= UInt64(writer.active.usedBytes)
+  }
+
+  func loggedSizeBytes(_ writer: borrowing Writer, through slot: Slot? = nil) -> UInt64 {
+    let (start, last) = (writer.logSizeBytes, writer.position.slot)
+    let size = options.logSizeBytes(slot ?? last)
+    return start > 0 && size > start ? size - start : 0
   }
 
   /// Whether one more memtable may wait for the flush.

@@ -46,6 +46,10 @@ package struct EngineOptions: Sendable {
   /// How often a store at rest looks for space to give back, and how much is worth it (Engine+Space.swift).
   package var spaceLookNanoseconds: UInt64 = 10_000_000_000
   package var leastHiddenSizeBytes: UInt64 = 16 << 20
+  /// What commits leave of the disk at least (Engine+Headroom.swift); 0: the free space is not asked for.
+  package var leastFreeSizeBytes: UInt64 = 0
+  /// Whether all groups are of commits that `lackOfRoom` has let pass, which bounds them. They are taken though flushes fail.
+  package var areGroupsAdmitted = false
   /// Flush and compact on threads of the engine; otherwise only when asked (deterministic tests).
   package var background = true
 

@@ -202,7 +202,7 @@ package final class TableStore: @unchecked Sendable {
     deletions: RangeDeletions = .empty, limits: TableOutput.Limits = .init(), fillsCache: Bool = false
   ) -> TableOutput {
     TableOutput(
-      disk: disk, directory: tablesDirectory, options: options.table, deletions: deletions, limits: limits,
+      disk: disk, directory: tablesDirectory, options: fittingTableOptions, deletions: deletions, limits: limits,
       pace: options.pace, cache: fillsCache ? cache : nil, nextNumber: { [self] in takeTableNumber() })
   }
 
@@ -245,7 +245,7 @@ package final class TableStore: @unchecked Sendable {
         remove(edit.added.indices.filter { isNew[$0] }.map { edit.added[$0].table.number })
         return []
       }
-      for index in edit.added.indices where edit.added[index].level == 0 && isNew[index] {
+      for index in edit.added.indices where edit.added[index].level == 0 && edit.removed.isEmpty {
         edit.added[index].table.sequence = (old.levels[0].last?.metadata.sequence ?? 0) + 1
       }
       let known = Dictionary(

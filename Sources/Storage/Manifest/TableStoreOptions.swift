@@ -18,6 +18,8 @@ package struct TableStoreOptions: Sendable {
   package var onDamage: @Sendable (StorageError) -> Void = { _ in }
   /// How those who write tables make way for those who commit; nil: not at all.
   package var pace: Pace?
+  /// See `EngineOptions`.
+  package var leastFreeSizeBytes: UInt64 = 0
   /// Compact on a thread of the store; otherwise only when asked.
   package var background = false
 

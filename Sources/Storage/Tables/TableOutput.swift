@@ -42,6 +42,8 @@ package final class TableOutput {
   private var overlapSizeBytes: UInt64 = 0
   /// Bytes of finished tables.
   package private(set) var writtenSizeBytes: UInt64 = 0
+  /// The same with the one that is being written.
+  var sizeBytes: UInt64 { writtenSizeBytes + UInt64(builder?.estimatedSizeBytes ?? 0) }
 
   /// - Parameters:
   ///   - directory: the folder of tables.

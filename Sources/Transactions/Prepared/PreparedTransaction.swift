@@ -133,6 +133,7 @@ extension Transaction {
 
   /// The commit of this transaction is that of a prepared one.
   func ends(_ locks: PreparedLocks) {
+    isPromised = true
     moves = locks.moves
     guard locks.node >= 0 else { return }
     ending = locks

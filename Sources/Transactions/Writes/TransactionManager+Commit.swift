@@ -47,6 +47,7 @@ extension TransactionManager {
     do throws(TransactionError) {
       if transaction.staged != nil { try transaction.stage() }
       let batch = unsafe try transaction.encodeBatch()
+      unsafe try admit(transaction, batch)
       pace()
       let moved = transaction.moves.isEmpty ? nil : movedKeys.enter(transaction.moves, term: transaction.term)
       let version = unsafe try enterSequencer(transaction, batch, moved)
