@@ -76,9 +76,8 @@ internal import Values
   }
 
   private func run() throws(SQLError) {
-    let data = try converter.convert(parameters, for: prepared)
     result.reset()
-    try connection.session.sql.run(prepared, parameters: data, into: result)
+    try converter.run(prepared, parameters, into: result)
     cells.prepare(width: result.columns.count)
     if let tag = result.tag { connection.note(tag) }
     standing = .running

@@ -157,9 +157,8 @@ public final class Statement {
   public func run(_ parameters: [SQLValue]) throws(DatabaseError) -> QueryResult {
     try session.requireFree()
     do throws(SQLError) {
-      let data = try converter.convert(parameters, for: prepared)
       sink.reset()
-      try session.sql.run(prepared, parameters: data, into: sink)
+      try converter.run(prepared, parameters, into: sink)
     } catch { throw DatabaseError(error) }
     return sink.take()
   }
@@ -183,7 +182,7 @@ public final class Statement {
     defer { session.isLending = false }
     try withoutActuallyEscaping(body) { body in
       try lender.lend(to: body) { () throws(SQLError) in
-        try session.sql.run(prepared, parameters: try converter.convert(parameters, for: prepared), into: lender)
+        try converter.run(prepared, parameters, into: lender)
       }
     }
   }

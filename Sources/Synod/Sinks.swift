@@ -134,6 +134,23 @@ package final class ParameterConverter {
 
   package init(_ session: SQLSession) { self.session = session }
 
+  /// Runs the statement with its parameters read as what its tables have at that moment: `'007'` is no 7 in a column that has
+  /// become text.
+  package func run(_ statement: PreparedStatement, _ parameters: [SQLValue], into sink: any ResultSink) throws(SQLError)
+  {
+    var attempts = 0
+    while true {
+      let data: [Datum]
+      do throws(SQLError) { data = try convert(parameters, for: statement) } catch {
+        session.renewTypes(of: statement)
+        data = try convert(parameters, for: statement)
+      }
+      attempts += 1
+      // Beside definitions without end it has to run at last.
+      if try session.run(statement, parameters: data, into: sink, stopsAtOldTypes: attempts < 16) { return }
+    }
+  }
+
   /// - Throws: 08P01 for a wrong number of parameters, 22P02 and its like for text that is not of the type.
   package func convert(_ parameters: [SQLValue], for statement: PreparedStatement) throws(SQLError) -> [Datum] {
     if statement.hasOldTypes { session.renewTypes(of: statement) }

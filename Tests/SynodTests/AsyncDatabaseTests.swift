@@ -211,6 +211,20 @@ import Testing
     #expect(try await database.query("SELECT * FROM numbers", as: Numbers.self) == [Numbers()])
     #expect(try await database.query("SELECT \(UInt(7))::int + \(Int8(-1))::int", as: Int.self) == [6])
 
+    enum Shape: Codable, Equatable {
+      case point
+      case circle(radius: Int)
+    }
+    struct Mixed: Codable, Equatable {
+      var flags = [true, false]
+      var blobs = [Data([0, 255]), Data()]
+      var shape = Shape.circle(radius: 2)
+      var shapes = [Shape.point, .circle(radius: 1)]
+    }
+    try await database.execute("CREATE TABLE mixed (flags bool[], blobs bytea[], shape jsonb, shapes jsonb)")
+    try await database.execute("INSERT INTO mixed \(values: Mixed())")
+    #expect(try await database.query("SELECT * FROM mixed", as: Mixed.self) == [Mixed()])
+
     struct Change: Encodable {
       var ownerName: String
       var note: String?

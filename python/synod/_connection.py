@@ -12,6 +12,10 @@ from . import _errors, _library as library, _values
 from ._errors import InterfaceError, ProgrammingError
 
 _PLACE = re.compile(r"%(?:\(([^)]*)\))?(.)?", re.DOTALL)
+#: A statement whose values are stored as they come: no value's type has a bearing on another's.
+_PLAIN_INSERT = re.compile(r'\s*INSERT\s+INTO\s+[\w."]+\s*(?:\([\w",\s]*\)\s*)?VALUES\s*\([$\d,\s]*\)[^$]*', re.IGNORECASE)
+#: What may be kept: the parameters of other statements do not follow their tables' types, nor does a backslash the settings.
+_KEPT = re.compile(r"[\s(]*(?:SELECT|INSERT|UPDATE|DELETE|MERGE|WITH|VALUES)\b[^\\]*", re.IGNORECASE)
 #: A synod_value: type, number of the type, integer, real, content, size.
 _VALUE = struct.Struct("@iIqdPq")
 
@@ -48,6 +52,8 @@ def _arranged(names, parameters):
             raise ProgrammingError("there is no value for %%(%s)s" % error.args[0])
         except TypeError:
             raise ProgrammingError("%(name)s takes its values from a dict")
+    if not names and isinstance(parameters, dict):
+        return []
     if isinstance(parameters, (str, bytes, dict)) or not hasattr(parameters, "__iter__"):
         raise ProgrammingError("the values of %s are a sequence: (value,) for one")
     values = list(parameters)
@@ -112,6 +118,8 @@ class Connection:
         self._handle = handle
         self._lock = threading.RLock()
         self._statements = collections.OrderedDict()
+        #: What cursors have left that were collected: (key, statement). They cannot wait for the lock.
+        self._left = collections.deque()
         self._autocommit = autocommit
 
     def __del__(self):
@@ -148,6 +156,10 @@ class Connection:
     def execute(self, statement, parameters=None):
         """Runs a statement with a new cursor, which it returns."""
         return self.cursor().execute(statement, parameters)
+
+    def executemany(self, statement: str, rows) -> "Cursor":
+        """Runs a statement for each of the rows of values with a new cursor, which it returns."""
+        return self.cursor().executemany(statement, rows)
 
     def executescript(self, statements):
         """Runs any number of statements, without values. Outside of a transaction they are one together."""
@@ -230,6 +242,8 @@ class Connection:
 
     def _take(self, text, types):
         handle = self._open_handle()
+        while self._left:
+            self._give_back(*self._left.popleft())
         waiting = self._statements.get((text, types))
         if waiting:
             return waiting.pop()
@@ -241,7 +255,7 @@ class Connection:
     def _give_back(self, key, statement):
         if not self._handle:
             return
-        if library.reset(statement) < 0:
+        if not (key in self._statements or _KEPT.fullmatch(key[0])) or library.reset(statement) < 0:
             library.finalize(statement)
             return
         self._statements.setdefault(key, []).append(statement)
@@ -279,12 +293,17 @@ class Cursor:
         # Of any thread, and perhaps while another one is at work with the connection. It must not fail: Python may come here
         # between a call that has failed and the question why.
         if getattr(self, "_statement", None) and not self.connection.closed:
-            library.finalize(self._statement)
+            # What is kept holds its values and rows.
+            if self._is_small and not self._has_row and (self.rownumber or 0) <= 100:
+                self.connection._left.append((self._key, self._statement))
+            else:
+                library.finalize(self._statement)
 
     def _forget(self):
         self._cells = None
         self._readers = None
         self._has_row = False
+        self._is_small = False
         self._description = None
         self._counted = None
         self.rownumber = None
@@ -328,16 +347,22 @@ class Cursor:
         with self._lock:
             self._release()
             translated, names = _translated(statement)
+            is_plain = _PLAIN_INSERT.fullmatch(translated) is not None
             counted = 0
             for parameters in rows:
-                self._run(translated, _arranged(names, parameters))
+                self._run(translated, _arranged(names, parameters), is_plain)
                 counted += max(self.rowcount, 0)
             self._counted = counted
         return self
 
-    def _run(self, text, values):
+    def _run(self, text, values, nulls_keep_types=False):
         connection = self.connection
-        key = (text, tuple(_values.type_number(value) for value in values))
+        parameters = list(map(_values.parameter, values))
+        types = [parameter[0] for parameter in parameters]
+        if nulls_keep_types and self._statement and self._key[0] == text:
+            # Otherwise each pattern of nulls is a statement of its own.
+            types = [old if value is None else new for value, old, new in zip(values, self._key[1], types)]
+        key = (text, tuple(types))
         if self._key != key or not self._statement:
             self._release()
         else:
@@ -347,14 +372,20 @@ class Cursor:
         if not self._statement:
             self._statement, self._key = connection._take(*key), key
         statement = self._statement
+        size = len(text)
         try:
-            for number, value in enumerate(values, 1):
-                library.check(_values.bind(statement, number, value))
+            for number, (_, bind, arguments) in enumerate(parameters, 1):
+                code = bind(statement, number, *arguments)
+                if code < 0:
+                    library.check(code)
+                if len(arguments) == 2:
+                    size += arguments[1]
             self._has_row = library.check(library.step(statement)) == library.ROW
         except BaseException:
             self._release()
             raise
         self.rownumber = 0
+        self._is_small = bool(values) and size <= 1 << 14
         if self._has_row:
             self._begin_rows()
 

@@ -53,10 +53,9 @@ ROWID = _TypeGroup(26, 27)
 # Into a statement. A value has a type where Python's says one; texts take the type that the statement gives them.
 
 def _interval(value):
-    # In whole seconds and microseconds of one sign.
-    total = value // datetime.timedelta(microseconds=1)
-    seconds, rest = divmod(abs(total), 1000000)
-    return "%s%d.%06d seconds" % ("-" if total < 0 else "", seconds, rest)
+    # Days are the calendar's, as in Python's own arithmetic. All parts have one sign.
+    sign, length = "-" if value.days < 0 else "+", abs(value)
+    return "%s%d days %s%d.%06d seconds" % (sign, length.days, sign, length.seconds, length.microseconds)
 
 
 def _integer_type(value):
@@ -97,6 +96,9 @@ def _scalar(value):
 
 def _array(values):
     """An array's type and text. Elements that differ in type go by the statement's."""
+    if set(map(type, values)) == {int}:
+        widest = max((_ARRAYS[_integer_type(end(values))] for end in (min, max)), key=_WIDTHS.index)
+        return widest, "{" + ",".join(map(str, values)) + "}"
     types, parts = set(), []
     for value in values:
         if value is None:
@@ -115,34 +117,32 @@ def _array(values):
     return types.pop() if len(types) == 1 else _UNKNOWN, "{" + ",".join(parts) + "}"
 
 
-def type_number(value):
-    """The type by which a parameter is prepared; 0: the statement says."""
-    if value is None or isinstance(value, (str, dict, Json)):
-        return _UNKNOWN
-    if isinstance(value, (list, tuple)):
-        return _array(value)[0]
-    return _scalar(value)[0]
-
-
-def bind(statement, number, value):
-    """Gives a statement its parameter `number`."""
-    if value is None:
-        return library.bind_null(statement, number)
-    if isinstance(value, bool):
-        return library.bind_boolean(statement, number, value)
-    if isinstance(value, int) and -(1 << 63) <= value < 1 << 63:
-        return library.bind_int64(statement, number, value)
-    if isinstance(value, float):
-        return library.bind_double(statement, number, value)
-    if isinstance(value, (bytes, bytearray, memoryview)):
-        content = bytes(value)
-        return library.bind_blob(statement, number, content, len(content))
-    text = _array(value)[1] if isinstance(value, (list, tuple)) else _scalar(value)[1]
+def _text(number: int, text: str) -> tuple:
     try:
         content = text.encode("utf-8")
     except UnicodeEncodeError as error:
-        raise DataError("parameter %d is no text: %s" % (number, error))
-    return library.bind_text(statement, number, content, len(content))
+        raise DataError("a parameter is no text: %s" % error)
+    return number, library.bind_text, (content, len(content))
+
+
+def parameter(value: object) -> tuple:
+    """The type by which a parameter is prepared (0: the statement says), what binds it, and that function's last arguments."""
+    if value is None:
+        return _UNKNOWN, library.bind_null, ()
+    if isinstance(value, int):
+        if value is True or value is False:
+            return _BOOL, library.bind_boolean, (value,)
+        number = _integer_type(value)
+        if number != _NUMERIC:
+            return number, library.bind_int64, (value,)
+    elif isinstance(value, str):
+        return _text(_UNKNOWN, value)
+    elif isinstance(value, float):
+        return _FLOAT8, library.bind_double, (value,)
+    elif isinstance(value, (bytes, bytearray, memoryview)):
+        content = bytes(value)
+        return _BYTEA, library.bind_blob, (content, len(content))
+    return _text(*(_array(value) if isinstance(value, (list, tuple)) else _scalar(value)))
 
 
 # Out of a row: from PostgreSQL's text form.
@@ -175,12 +175,18 @@ def _parsed(text):
 
 def _date(text):
     try:
-        return datetime.date(*_parsed(text)[0])
-    except (ValueError, TypeError):
+        return datetime.date.fromisoformat(text)
+    except ValueError:
         raise _beyond(text)
 
 
 def _timestamp(text):
+    # Before Python 3.11 that reads few of the forms. It would overlook a BC.
+    if text[-1] != "C":
+        try:
+            return datetime.datetime.fromisoformat(text)
+        except ValueError:
+            pass
     date, time, zone = _parsed(text)
     try:
         return datetime.datetime(*(date + time), tzinfo=zone)

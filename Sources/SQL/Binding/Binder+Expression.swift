@@ -15,7 +15,10 @@ extension Binder {
     case .boolean(let value): return .constant(.bool(value), .bool, at: position)
     case .number(let text): return try number(text, at: position)
     case .string(let text):
-      if text.hasPassingWord { mayPass = true }
+      if text.hasPassingWord {
+        mayPass = true
+        if text.beginsWithPassingWord { namesTime = true }
+      }
       return .constant(.text(text), .unknown, at: position)
     case .bits(let text):
       return try resolver.coerce(.constant(.text(text), .unknown, at: position), to: SQLType(.bit), .implicit)
@@ -431,10 +434,16 @@ extension String {
 
   /// Whether a date or time that is read from it may be another one later. What is longer than a text whose plan is kept is
   /// not looked through.
-  fileprivate var hasPassingWord: Bool {
-    utf8.count > 4096
-      || utf8.split { !(UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0 | 0x20) }.contains { word in
-        Self.passingWords.contains { word.elementsEqual($0.utf8) { $0 | 0x20 == $1 } }
-      }
+  fileprivate var hasPassingWord: Bool { utf8.count > 4096 || firstWords.contains(where: Self.isPassing) }
+
+  /// `'today 12:00'` and `'[now,)'`, but not `'buy now'`.
+  fileprivate var beginsWithPassingWord: Bool { firstWords.first.map(Self.isPassing) ?? false }
+
+  private var firstWords: [Substring.UTF8View] {
+    utf8.prefix(4096).split { !(UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0 | 0x20) }
+  }
+
+  private static func isPassing(_ word: Substring.UTF8View) -> Bool {
+    passingWords.contains { word.elementsEqual($0.utf8) { $0 | 0x20 == $1 } }
   }
 }

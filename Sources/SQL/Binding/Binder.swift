@@ -67,6 +67,8 @@ package final class Binder {
   var readsRowVersions = false
   /// Whether a constant has a word like 'now', also one of a view or of a function that is inlined.
   var mayPass = false
+  /// Whether that is likely enough to plan anew even what a program has prepared.
+  var namesTime = false
   /// The functions whose expressions or queries this is within (Binder+Inlining.swift).
   var inlinedRoutines: Set<ObjectID> = []
   /// Nil where functions in FROM are called whatever they are (Binder+InlinedQueries.swift).

@@ -34,12 +34,29 @@ extension SQLSession {
   /// Rolls the open block back; nothing happens where none is open.
   package func rollbackBlock() { abandon() }
 
+  /// False where it has done nothing, because its parameters may have other types by now: see `renewTypes`.
+  package func run(
+    _ statement: PreparedStatement, parameters: [Datum], into sink: any ResultSink, stopsAtOldTypes: Bool
+  ) throws(SQLError) -> Bool {
+    // Libraries keep statements that their users take for new ones: 'today' is the day of each run.
+    if statement.namesTime || statement.plannedSettings != settings.meaning { statement.runner = nil }
+    statement.stopsAtOldTypes = stopsAtOldTypes && !statement.hasOldTypes
+    defer { statement.stopsAtOldTypes = false }
+    do throws(SQLError) { try run(statement, parameters: parameters, into: sink) } catch {
+      guard statement.hasStopped else { throw error }
+      statement.hasStopped = false
+      return false
+    }
+    return true
+  }
+
   /// A program's values have no types of SQL's, so its statements may follow their tables. What is wrong, running it says.
   package func renewTypes(of statement: PreparedStatement) {
     switch statement.statement {
     case .query, .insert, .update, .delete, .merge: break
     default: return
     }
+    statement.hasOldTypes = true
     startClock()
     try? attended { () throws(SQLError) in
       try self.inferringTypes(of: statement) { () throws(SQLError) in _ = try self.plan(statement) }

@@ -92,6 +92,7 @@ extension SQLSession {
       let tag = try runInTransaction(prepared, parameters, sink, isPart: isPart, mayDefer: mayDefer)
       if start != 0 { keepFigures(prepared, tag, since: start) }
     } catch {
+      if prepared.hasStopped, block != .none { throw error }
       // What was cut off in the middle keeps its memory and its files as long as its plan is kept.
       if stop.isRaised {
         prepared.runner = nil
@@ -237,6 +238,10 @@ extension SQLSession {
         continue
       }
       let binder = try binder(for: prepared)
+      if prepared.hasOldTypes, prepared.stopsAtOldTypes {
+        prepared.hasStopped = true
+        throw SQLError(.datatypeMismatch, "the types of the statement's parameters are to be inferred again")
+      }
       let plan = try plan(prepared, binder)
       let locked = plan.lockedTables
       guard try lockTables(locked) else { continue }
@@ -304,7 +309,7 @@ extension SQLSession {
     guard let statement = prepared.statement else { preconditionFailure("nothing to plan") }
     prepared.plannedSizes = database.statistics.sizes.generation
     let planned = try SQLSession.plan(statement, binder, planner)
-    prepared.mayPass = binder.mayPass
+    (prepared.mayPass, prepared.namesTime) = (binder.mayPass, binder.namesTime)
     prepared.tableMarks = database.statistics.marks(planner.counted)
     let columns = planned.returnsRows ? planned.columns.map(\.description) : nil
     if prepared.isResultFixed {

@@ -226,6 +226,9 @@ package final class PreparedStatement {
   /// What its types were inferred from, and whether it has met another catalog or path since.
   var inference: (catalogSerial: UInt64, searchPath: [String])?
   package internal(set) var hasOldTypes = false
+  /// Whether who runs it can read its values again, and whether the error on its way out only asks for that.
+  var stopsAtOldTypes = false
+  var hasStopped = false
   var bindingTypes: [SQLType] { areTypesFixed ? parameterTypes : givenTypes }
   /// FETCH and EXECUTE have the columns of what their name stands for at the time.
   var borrowsColumns = false
@@ -259,6 +262,7 @@ package final class PreparedStatement {
   var transitions: [String: SetFunction] = [:]
   /// Whether its plan has a constant that may be another one tomorrow.
   var mayPass = false
+  var namesTime = false
   /// `Settings.meaning` when it was planned.
   var plannedSettings = UInt64.max
   /// What tables were like then: their marks, and the count of changes for which those were last found to be the same.

@@ -11,17 +11,19 @@ struct ColumnNames: Sendable {
   /// `departureDelay` → `departure_delay`, `userID` → `user_id`; other names stay.
   static func column(of key: String) -> String {
     guard key.utf8.contains(where: { 65...90 ~= $0 }) else { return key }
-    let letters = Array(key.unicodeScalars)
-    var name = ""
+    let letters = Array(key.utf8)
+    let (upper, lower, underscore) = (UInt8(65)...90, UInt8(97)...122, UInt8(ascii: "_"))
+    var name: [UInt8] = []
+    name.reserveCapacity(2 * letters.count)
     for (index, letter) in letters.enumerated() {
-      let isUpper = "A"..."Z" ~= letter
-      if isUpper, index > 0, letters[index - 1] != "_" {
-        let endsWord = !("A"..."Z" ~= letters[index - 1])
-        let beginsWord = index + 1 < letters.count && "a"..."z" ~= letters[index + 1]
-        if endsWord || beginsWord { name += "_" }
+      let isUpper = upper ~= letter
+      if isUpper, index > 0, letters[index - 1] != underscore {
+        let endsWord = !(upper ~= letters[index - 1])
+        let beginsWord = index + 1 < letters.count && lower ~= letters[index + 1]
+        if endsWord || beginsWord { name.append(underscore) }
       }
-      name += isUpper ? letter.properties.lowercaseMapping : String(letter)
+      name.append(isUpper ? letter | 32 : letter)
     }
-    return name
+    return String(decoding: name, as: UTF8.self)
   }
 }

@@ -1,3 +1,6 @@
+internal import Syntax
+internal import Values
+
 #if canImport(FoundationEssentials)
   internal import FoundationEssentials
 #else
@@ -118,6 +121,8 @@ struct FieldDecoder: Decoder, SingleValueDecodingContainer {
   let value: SQLValue
   let kind: Column.Kind
   let name: String
+  /// The elements of arrays are texts, whatever their type.
+  var isElement = false
   var codingPath: [any CodingKey] { [Name(stringValue: name)] }
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
@@ -147,21 +152,35 @@ struct FieldDecoder: Decoder, SingleValueDecodingContainer {
     let found: Any?
     switch type {
     case is String.Type: found = value.text
-    case is Bool.Type: found = value.bool
+    case is Int.Type: found = integer(Int.self)
+    case is Int64.Type: found = integer(Int64.self)
+    case is Bool.Type: found = bool
     case is Double.Type: found = value.double
     case is Float.Type: found = value.double.map { Float($0) }
     case is any FixedWidthInteger.Type: found = (type as? any FixedWidthInteger.Type).flatMap { number($0) }
-    case is [UInt8].Type: found = value.bytes
+    case is [UInt8].Type: found = bytes
     case is Date.Type:
       found = value.text.flatMap { Timestamp.secondsSince2001($0) }.map { Date(timeIntervalSinceReferenceDate: $0) }
     case is UUID.Type: found = value.text.flatMap { UUID(uuidString: $0) }
-    case is Data.Type: found = value.bytes.map { Data($0) }
+    case is Data.Type: found = bytes.map { Data($0) }
     case is Decimal.Type: found = value.text.flatMap { Decimal(string: $0) }
     case is URL.Type: found = value.text.flatMap { URL(string: $0) }
     default: return nil
     }
     guard let found = found as? T else { throw mismatch(type) }
     return found
+  }
+
+  private var bool: Bool? {
+    guard isElement, let text = value.text else { return value.bool }
+    return text == "t" ? true : text == "f" ? false : nil
+  }
+
+  private var bytes: [UInt8]? {
+    guard isElement, let text = value.text, text.hasPrefix("\\x") else { return value.bytes }
+    let arena = Arena(initialBytes: 256)
+    defer { withExtendedLifetime(arena) {} }
+    return try? TypeCodec.parse(arena.copy(text), SQLType(.bytea), arena, TextFormat()).bytes.array
   }
 
   private func number<I: FixedWidthInteger>(_ type: I.Type) -> Any? { integer(type) }
@@ -205,7 +224,7 @@ struct FieldDecoder: Decoder, SingleValueDecodingContainer {
         throw DecodingError.dataCorrupted(
           .init(codingPath: codingPath, debugDescription: "column \"\(array.name)\" has \(elements.count) elements"))
       }
-      return FieldDecoder(value: elements[currentIndex], kind: .other, name: array.name)
+      return FieldDecoder(value: elements[currentIndex], kind: .other, name: array.name, isElement: true)
     }
 
     mutating func decodeNil() throws -> Bool {

@@ -39,7 +39,13 @@ extension SQLValue {
   ///
   /// - Throws: what the value's own `encode(to:)` throws, as 22023.
   public init(encoding value: some Encodable) throws(DatabaseError) {
-    switch try ValueEncoder.encode(value) {
+    let encoded: Encoded
+    do { encoded = try ValueEncoder.encode(value) } catch {
+      // What is too deep for a row is fine as JSON: an enumeration with associated values.
+      guard error.message == ValueEncoder.tooDeep else { throw error }
+      encoded = .record(EncodedRow())
+    }
+    switch encoded {
     case .value(let value): self = value
     // Whether it would hold values or records does not show: the parameter's type says what it means.
     case .list(let elements) where elements.isEmpty: self = .emptyList
@@ -104,6 +110,8 @@ private final class ValueEncoder: Encoder {
   var codingPath: [any CodingKey] = []
   var userInfo: [CodingUserInfoKey: Any] { [:] }
   var encoded: Encoded?
+
+  static let tooDeep = "a container within a container is no column"
 
   static func encode(_ value: some Encodable) throws(DatabaseError) -> Encoded {
     if let whole = SQLValue(whole: value) { return .value(whole) }
@@ -210,7 +218,7 @@ private final class ValueEncoder: Encoder {
     var count: Int { 0 }
     private var failure: DatabaseError {
       DatabaseError(
-        sqlState: "0A000", message: "a container within a container is no column",
+        sqlState: "0A000", message: ValueEncoder.tooDeep,
         hint: "Make it a property with a type of its own: that is stored as JSON.")
     }
 

@@ -348,6 +348,8 @@ package final class Resolver {
       if !kept.isEmpty { left = kept }
       if left.count == 1 { return .one(left[0]) }
     }
+    // `unnest('{a,b}')` is not that of a tsvector.
+    if !resolved, left.contains(where: { candidates[$0].types == [.anyarray] }) { return .several }
     // 5. All known arguments share a type.
     let known = Set(actual.filter { $0 != .unknown })
     if known.count == 1, let type = known.first {

@@ -51,12 +51,20 @@ class Values(unittest.TestCase):
         self.connection.execute("CREATE TYPE mood AS ENUM ('sad', 'happy')")
         self.same("happy", "mood")
         self.same(["happy", None], "mood[]")
-        for text, type in (("infinity", "timestamp"), ("0044-03-15 BC", "date"), ("12345-01-01", "date")):
+        for text, type in (("infinity", "timestamp"), ("0044-03-15 BC", "date"), ("12345-01-01", "date"),
+                           ("0044-03-15 12:00:00.123456 BC", "timestamp"), ("0044-03-15 BC", "timestamptz")):
             with self.assertRaises(synod.DataError, msg=text):
                 self.same(text, type)
 
+    def test_days_and_wide_lists(self):
+        self.same(datetime.timedelta(days=3, seconds=1), "text", "3 days 00:00:01")
+        self.same(-datetime.timedelta(days=3, microseconds=5), "text", "-3 days -00:00:00.000005")
+        self.same([-(2**40), 1], None)
+        self.same([1, 2**70], None, [decimal.Decimal(1), decimal.Decimal(2**70)])
+
     def test_places(self):
         execute = self.connection.execute
+        self.assertEqual(execute("SELECT 1", {}).fetchone(), (1,))
         self.assertEqual(execute("SELECT 5 % 3, '%s'").fetchone(), (2, "%s"))
         self.assertEqual(execute("SELECT 5 %% %s, '%%'", [3]).fetchone(), (2, "%"))
         self.assertEqual(execute("SELECT %(a)s + %(b)s * %(a)s", {"a": 2, "b": 3}).fetchone(), (8,))
@@ -112,6 +120,36 @@ class Statements(unittest.TestCase):
         self.connection.execute("ALTER TABLE t ADD COLUMN n numeric DEFAULT 2")
         cursor = self.connection.execute("SELECT * FROM t")
         self.assertEqual((cursor.fetchall(), len(cursor.description)), ([(1, "a", decimal.Decimal(2))], 3))
+
+    def test_changed_types(self):
+        cursor, insert = self.connection.cursor(), "INSERT INTO t VALUES (%s)"
+        cursor.execute(insert, ("1",))
+        cursor.execute("ALTER TABLE t ALTER id TYPE text")
+        cursor.execute(insert, ("007",))
+        self.assertEqual(self.rows(), [("007", None), ("1", None)])
+
+    def test_kept_statements_follow_time_and_settings(self):
+        cursor = self.connection.cursor()
+        for zone, epoch in (("UTC", 0), ("Etc/GMT+1", 3600), ("UTC", 0)):
+            cursor.execute("SET timezone = '%s'" % zone)
+            for runner in (cursor, self.connection):
+                self.assertEqual(runner.execute("SELECT %s + extract(epoch FROM '1970-01-01'::timestamptz)", (0,)).fetchone(), (epoch,))
+                for _ in range(2):
+                    self.connection.commit()
+                    self.assertEqual(runner.execute("SELECT %s AND 'now' = now()", (True,)).fetchone(), (True,))
+
+    def test_changed_procedure(self):
+        for id, type in enumerate(("int", "text")):
+            self.connection.executescript("CREATE PROCEDURE p(x %s) LANGUAGE sql AS 'INSERT INTO t VALUES (%d, x)'" % (type, id))
+            self.connection.execute("CALL p(%s)", ("007",))
+            self.connection.executescript("DROP PROCEDURE p")
+        self.assertEqual(self.rows(), [(0, "7"), (1, "007")])
+
+    def test_many_with_nulls(self):
+        many = self.connection.executemany
+        self.assertEqual(many("INSERT INTO t VALUES (%s, %s)", [(1, 5), (2, None), (3, "03")]).rowcount, 3)
+        many("INSERT INTO t VALUES (%s, coalesce(%s, %s))", [(4, 4, None), (5, None, "05")])
+        self.assertEqual([row[1] for row in self.rows()], ["5", None, "03", "4", "05"])
 
     def test_transactions(self):
         self.connection.execute("INSERT INTO t VALUES (1, 'a')")
