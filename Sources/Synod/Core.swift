@@ -165,9 +165,11 @@ final class Core: Sendable {
     history?.stop()
     mender?.stop()
     scrubber?.stop()
+    // Whoever has kept a history here may come again.
+    let flushes = shortensReplay && (try? manager.writtenTimes().isEmpty) == true
     do { try commits.close() } catch { failure = error }
     // If it fails, the log has it all.
-    if shortensReplay, failure == nil { try? engine.shortenReplay() }
+    if flushes, failure == nil { try? engine.shortenReplay() }
     engine.close()
     do { try log.close() } catch { failure = failure ?? error }
     if let failure { throw DatabaseError(opening: path, failure) }
