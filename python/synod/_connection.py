@@ -357,7 +357,7 @@ class Cursor:
 
     def _run(self, text, values, nulls_keep_types=False):
         connection = self.connection
-        parameters = list(map(_values.parameter, values))
+        parameters = list(map(_values.parameter, values, range(1, len(values) + 1)))
         types = [parameter[0] for parameter in parameters]
         if nulls_keep_types and self._statement and self._key[0] == text:
             # Otherwise each pattern of nulls is a statement of its own.

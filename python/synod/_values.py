@@ -117,15 +117,15 @@ def _array(values):
     return types.pop() if len(types) == 1 else _UNKNOWN, "{" + ",".join(parts) + "}"
 
 
-def _text(number: int, text: str) -> tuple:
+def _text(place: int, number: int, text: str) -> tuple:
     try:
         content = text.encode("utf-8")
     except UnicodeEncodeError as error:
-        raise DataError("a parameter is no text: %s" % error)
+        raise DataError("parameter %d is no text: %s" % (place, error))
     return number, library.bind_text, (content, len(content))
 
 
-def parameter(value: object) -> tuple:
+def parameter(value: object, place: int) -> tuple:
     """The type by which a parameter is prepared (0: the statement says), what binds it, and that function's last arguments."""
     if value is None:
         return _UNKNOWN, library.bind_null, ()
@@ -136,13 +136,13 @@ def parameter(value: object) -> tuple:
         if number != _NUMERIC:
             return number, library.bind_int64, (value,)
     elif isinstance(value, str):
-        return _text(_UNKNOWN, value)
+        return _text(place, _UNKNOWN, value)
     elif isinstance(value, float):
         return _FLOAT8, library.bind_double, (value,)
     elif isinstance(value, (bytes, bytearray, memoryview)):
         content = bytes(value)
         return _BYTEA, library.bind_blob, (content, len(content))
-    return _text(*(_array(value) if isinstance(value, (list, tuple)) else _scalar(value)))
+    return _text(place, *(_array(value) if isinstance(value, (list, tuple)) else _scalar(value)))
 
 
 # Out of a row: from PostgreSQL's text form.

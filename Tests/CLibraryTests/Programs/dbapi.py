@@ -65,6 +65,8 @@ class Values(unittest.TestCase):
     def test_places(self):
         execute = self.connection.execute
         self.assertEqual(execute("SELECT 1", {}).fetchone(), (1,))
+        with self.assertRaisesRegex(synod.DataError, "parameter 2 "):
+            execute("SELECT %s, %s", ("a", "\ud800"))
         self.assertEqual(execute("SELECT 5 % 3, '%s'").fetchone(), (2, "%s"))
         self.assertEqual(execute("SELECT 5 %% %s, '%%'", [3]).fetchone(), (2, "%"))
         self.assertEqual(execute("SELECT %(a)s + %(b)s * %(a)s", {"a": 2, "b": 3}).fetchone(), (8,))
