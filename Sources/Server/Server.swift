@@ -77,6 +77,8 @@ package final class Server: Sendable {
     tls = options.tls
     var groupOptions = EventLoopGroup.Options(loops: options.loops)
     groupOptions.maximumThreads = options.maximumThreads
+    // Longer ones cost transactions that share rows more than they spare: a client that waits keeps its locks.
+    groupOptions.answerDelayNanoseconds = 300_000
     group = try EventLoopGroup(groupOptions)
     services.whenEnded { [departures] _ in
       departures.increment()

@@ -53,7 +53,8 @@ import Testing
 
   @Test func clientsLeaveDescriptorsToTheFiles() throws {
     let scratch = Scratch()
-    let server = try ServedShellTests.Server(scratch, descriptors: 80)
+    // Each loop takes descriptors, however many processors the machine has.
+    let server = try ServedShellTests.Server(scratch, descriptors: 80, options: ["--threads", "2"])
     defer { _ = server.stop() }
     let port = try #require(UInt16(server.url.split(separator: ":").last?.prefix { $0.isNumber } ?? ""))
     let first = try Client(port: port)

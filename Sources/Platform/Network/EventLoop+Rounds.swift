@@ -9,8 +9,8 @@ extension EventLoop {
   /// Nothing is held for longer, but for the handler that runs then.
   private static var holdNanoseconds: UInt64 { 1_000_000 }
 
-  /// Whether several others wait for their turn behind the handler that the calling thread runs.
-  package static var isCrowded: Bool { (LoopThread.current?.waitingCount ?? 0) >= 2 }
+  /// Whether others wait behind the handler that the calling thread runs: several for their turn, or any for a withheld answer.
+  package static var isCrowded: Bool { LoopThread.current?.isCrowded ?? false }
 
   /// Runs `body`, which is quick, when the caller's loop has nothing else at hand, changes its thread, or has held it for a
   /// millisecond. At once where the caller turns no loop.
@@ -35,6 +35,9 @@ extension EventLoop {
     let end = heldUntil.load(ordering: .relaxed)
     return end != 0 && (waitingCount == 0 && inbox.withLock { $0.isEmpty } || synod_boot_nanoseconds() >= end)
   }
+
+  /// The same.
+  func sendAnswers() { for connection in answers.send() { enqueue(connection) } }
 
   func runHeld() {
     let bodies = held.withLock { held in

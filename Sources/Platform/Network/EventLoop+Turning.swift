@@ -10,6 +10,8 @@ extension EventLoop {
     // The handler that has lost the loop may wait for it.
     atomicMemoryFence(ordering: .sequentiallyConsistent)
     if heldUntil.load(ordering: .relaxed) != 0, !run(runHeld, thread) { return false }
+    // They have waited for that handler.
+    if !answers.isEmpty { sendAnswers() }
     while true {
       while nextEvent < eventCount {
         let event = unsafe events[nextEvent]
@@ -30,6 +32,7 @@ extension EventLoop {
         source.isQueued = false
         guard dispatch(source, 0, thread), runDueHeld(thread) else { return false }
       }
+      if !answers.isEmpty { sendAnswers() }
       guard runDueTimers(thread), runDueHeld(thread) else { return false }
       if isStopping && liveCount == 0 && nextReady == ready.count && closeInbox() { return true }
       refill()
@@ -136,6 +139,7 @@ extension EventLoop {
   @inline(__always)
   private func runDueHeld(_ thread: LoopThread) -> Bool {
     while isHeldDue { guard run(runHeld, thread) else { return false } }
+    if !answers.isEmpty, answers.isDue { sendAnswers() }
     return true
   }
 
@@ -144,7 +148,7 @@ extension EventLoop {
   /// Before a handler: from here on the loop may be taken.
   @inline(__always)
   private func enter(_ thread: LoopThread) {
-    thread.waitingCount = waitingCount
+    thread.isCrowded = waitingCount >= 2 || !answers.isEmpty
     thread.word &+= 1
     word.store(thread.word, ordering: .releasing)
   }
@@ -202,11 +206,12 @@ extension EventLoop {
 
   private func checkIn(_ source: EventSource) {
     source.isCheckedOut = false
+    source.checkedIn()
     if source.isFinished { forget(source) }
     if source.wantsTurn || source.pendingEvents != 0 || !source.mail.isEmpty { enqueue(source) }
   }
 
-  private func enqueue(_ source: EventSource) {
+  func enqueue(_ source: EventSource) {
     guard !source.isQueued, !source.isCheckedOut else { return }
     source.isQueued = true
     ready.append(source)

@@ -96,16 +96,23 @@ package final class EventLoop: @unchecked Sendable {
   var liveCount = 0
   var isStopping = false
   var solo = LoopSolo()
+  var answers: AnswerBatch
+
+  /// Whether short answers to clients on this machine leave together.
+  package let batchesAnswers: Bool
 
   static let eventCapacity = 128
   /// While the inbox has work, it looks for events no more often.
   static let pollNanoseconds: UInt64 = 100_000
   static let wakerToken = UInt64.max
 
-  init(group: EventLoopGroup, index: Int) throws(NetworkError) {
+  init(group: EventLoopGroup, index: Int, answerDelayNanoseconds: UInt64) throws(NetworkError) {
     self.group = group
     self.index = index
     monitor = group.monitor
+    let answers = AnswerBatch(delayNanoseconds: answerDelayNanoseconds)
+    batchesAnswers = answers.isUsable
+    self.answers = answers
     poller = synod_poll_create()
     waker = synod_event_create()
     unsafe events = .allocate(capacity: Self.eventCapacity)

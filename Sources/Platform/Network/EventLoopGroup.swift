@@ -18,6 +18,8 @@ package final class EventLoopGroup: Sendable {
     /// Only handlers that call `EventLoop.mayRunLong` lose it: then the monitor sleeps beside loops that are woken again and
     /// again, but never for long.
     package var watchesOnRequest: Bool
+    /// How long an answer may wait to leave with others (`AnswerBatch`), and then for the handler that runs. 0: not at all.
+    package var answerDelayNanoseconds: UInt64 = 0
 
     package init(
       loops: Int, maximumThreads: Int = 4096, timeSliceNanoseconds: UInt64 = 2_000_000, watchesOnRequest: Bool = false
@@ -52,7 +54,9 @@ package final class EventLoopGroup: Sendable {
     monitor = LoopMonitor(
       timeSliceNanoseconds: options.timeSliceNanoseconds, watchesOnRequest: options.watchesOnRequest)
     var made: [EventLoop] = []
-    for index in 0..<options.loops { made.append(try EventLoop(group: self, index: index)) }
+    for index in 0..<options.loops {
+      made.append(try EventLoop(group: self, index: index, answerDelayNanoseconds: options.answerDelayNanoseconds))
+    }
     loopList.withLock { $0 = made }
     monitor.start(self, made)
     for loop in made { assign(loop) }

@@ -45,6 +45,9 @@ package class EventSource: @unchecked Sendable {
   /// Something came while it was checked out: on the turning thread, so only atomics may be touched.
   func noticed(_ events: UInt32) {}
 
+  /// Its turn is over: on the turning thread, between handlers.
+  func checkedIn() {}
+
   /// From any thread: the loop stops and wants the holder to end soon.
   func abandon() {}
 }

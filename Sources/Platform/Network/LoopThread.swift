@@ -22,8 +22,8 @@ final class LoopThread: @unchecked Sendable {
   var isDetached = false
   /// The handler that runs is one of the only source that the loop has had events of lately.
   var isAlone = false
-  /// How many turns of the round come behind the handler that runs.
-  var waitingCount = 0
+  /// See `EventLoop.isCrowded`.
+  var isCrowded = false
   /// Whether it pays to look for what handlers wait for.
   var waits = SpinCredit()
   /// What the handler that runs asked to be done behind it, on this thread.

@@ -38,7 +38,7 @@ struct PendingOutput: ~Copyable {
 
   private mutating func makeRoom(_ size: Int) {
     let live = count
-    let wanted = max(4096, max(live + size, capacity - start >= live + size && start >= live ? capacity : capacity * 2))
+    let wanted = max(64, max(live + size, capacity - start >= live + size && start >= live ? capacity : capacity * 2))
     let fresh = UnsafeMutableRawPointer.allocate(byteCount: wanted, alignment: 16)
     if let memory = unsafe memory {
       unsafe fresh.copyMemory(from: memory + start, byteCount: live)

@@ -9,6 +9,7 @@ extension StreamConnection {
   ///     must refuse bytes there instead, unless they are what began the connection: somebody may have put them in.
   package func startTLS(_ context: TLSContext, serverName: String? = nil, received: [UInt8] = []) {
     precondition(session == nil, "TLS has begun already")
+    sendWithheld()
     guard phase == .open else { return }
     do throws(TLSError) {
       let fresh = try context.makeSession(serverName: serverName)

@@ -40,6 +40,7 @@ extension StreamConnection {
   }
 
   func deliver(_ bytes: UnsafeRawBufferPointer, _ thread: LoopThread) {
+    sendWithheld()
     guard let session else {
       unsafe handler?.received(bytes.bytes, self)
       return
@@ -59,6 +60,7 @@ extension StreamConnection {
 
   /// Sends bytes after everything sent before. Copies only what the kernel does not take now; ignored once closed.
   package func send(_ bytes: UnsafeRawBufferPointer) {
+    sendWithheld()
     guard bytes.count > 0, phase == .open || phase == .connecting, brokenOutput == nil else { return }
     if let session {
       if let failure = unsafe session.encrypt(bytes) { return end(.tls(failure)) }
@@ -86,6 +88,7 @@ extension StreamConnection {
 
   /// Sends two pieces, one after the other, by one system call.
   package func send(_ head: UnsafeRawBufferPointer, _ body: UnsafeRawBufferPointer) {
+    sendWithheld()
     guard head.count > 0, body.count > 0, session == nil, outlet == nil, pending.isEmpty, phase == .open,
       brokenOutput == nil
     else {
@@ -98,6 +101,29 @@ extension StreamConnection {
     if sent < head.count { unsafe pending.append(UnsafeRawBufferPointer(rebasing: head[sent...])) }
     unsafe pending.append(UnsafeRawBufferPointer(rebasing: body[max(0, sent - head.count)...]))
     wasFull = true
+  }
+
+  /// `send` for the last that a turn has to say. In a crowded loop a short answer leaves with those of others (`AnswerBatch`).
+  package func answer(_ bytes: RawSpan) {
+    // A handler that has lost the loop is in no round: its answer would wait for the whole of the next one.
+    guard mayWithhold, EventLoop.isCrowded, loop.isTurnedByCaller, bytes.byteCount <= Self.largestWithheldSizeBytes,
+      phase == .open, session == nil, !isLineEnd, pending.isEmpty, withheld.isEmpty, case .none = brokenOutput
+    else { return send(bytes) }
+    unsafe bytes.withUnsafeBytes { unsafe withheld.append($0) }
+  }
+
+  /// Longer ones are not worth their copy.
+  private static var largestWithheldSizeBytes: Int { 4096 }
+
+  @inline(__always)
+  func sendWithheld() { if !withheld.isEmpty { sendAlone() } }
+
+  @inline(never)
+  private func sendAlone() {
+    var answer = PendingOutput()
+    swap(&answer, &withheld)
+    unsafe send(answer.bytes)
+    answer.removeAll()
   }
 
   /// What the kernel took; nil where the connection broke.

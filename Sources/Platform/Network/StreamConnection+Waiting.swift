@@ -11,6 +11,7 @@ extension StreamConnection {
   /// - Parameter timeoutNanoseconds: 0 takes what is there.
   /// - Returns: false where no more will come; true where bytes came or the time was up.
   package func waitForBytes(timeoutNanoseconds: UInt64 = .max) -> Bool {
+    sendWithheld()
     guard phase == .open, !hasInputEnded else { return false }
     return EventLoop.blocking {
       guard let thread = LoopThread.current else { preconditionFailure("a turn runs on a loop's thread") }

@@ -15,7 +15,7 @@ internal import Synchronization
 /// 1. Reading: one `recv` a turn into the thread's memory, so an idle connection has no buffer. A full read, a hangup or
 ///    a paused connection leaves `canRead` set, and the connection asks for another turn when it may read again.
 /// 2. Writing: `send` goes to the kernel at once if nothing is kept; only what the kernel does not take is copied, and only
-///    then does the loop watch for room. So send once a turn what a turn produced.
+///    then does the loop watch for room. So send once a turn what a turn produced. An `answer` may wait for the round's end.
 /// 3. `closed` is called once, after which nothing else is, except mail.
 package final class StreamConnection: EventSource, @unchecked Sendable {
   // `@unchecked`: as EventSource; `descriptorLock` and the atomics are for any thread.
@@ -58,6 +58,12 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   var outlet: LinePassage?
   var closeReason: CloseReason?
   var timeLimit: TimerToken?
+  /// An answer that leaves with those of others, or before anything else is done here. Not beside `pending`.
+  var withheld = PendingOutput()
+  /// The loop's: see `AnswerBatch`.
+  var isInBatch = false
+  /// Only a peer on this machine takes a processor from the loop when it is answered.
+  let mayWithhold: Bool
 
   private static let lastIdentifier = Atomic<UInt64>(0)
 
@@ -70,6 +76,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     descriptorLock = Mutex(descriptor)
     phase = isConnected ? .open : .connecting
     peerAddress = peer
+    mayWithhold = loop.batchesAnswers && peer.isLoopback
     self.options = options
     self.makeHandler = makeHandler
     localAddress = Socket.localAddress(descriptor) ?? peer
@@ -146,6 +153,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   /// Closes when everything sent has been handed to the kernel. Nothing is received any more.
   package func close() {
+    sendWithheld()
     guard phase == .open || phase == .connecting else { return }
     if phase == .connecting { return end(.closed) }
     session?.close()
@@ -157,6 +165,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   /// Records why the connection ends; the end of the turn closes it.
   func end(_ reason: CloseReason) {
+    sendWithheld()
     guard phase != .closed, closeReason == nil else { return }
     closeReason = reason
     phase = .closing
@@ -187,11 +196,17 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     if !peerHangup.exchange(true, ordering: .relaxed) { hangupBody.function?() }
   }
 
+  override func checkedIn() { if !withheld.isEmpty && !isInBatch { loop.answers.add(self) } }
+
   override func abandon() { abort() }
 
   override func turn(_ events: UInt32, _ mail: [Mail], _ thread: LoopThread) {
     if events & LoopEvents.registered != 0 { begin(events) }
-    for body in mail { body() }
+    sendWithheld()
+    for body in mail {
+      sendWithheld()
+      body()
+    }
     guard phase != .closed else {
       wantsTurn = false
       return
@@ -216,7 +231,10 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   private func transfer(_ events: UInt32, _ thread: LoopThread) {
     if events & (synod_poll_out | synod_poll_error | synod_poll_hangup) != 0, bufferedBytes > 0 { flush() }
-    if events & LoopEvents.woken != 0, phase == .open { handler?.woken(self) }
+    if events & LoopEvents.woken != 0, phase == .open {
+      sendWithheld()
+      handler?.woken(self)
+    }
     let hangup = synod_poll_read_hangup | synod_poll_hangup | synod_poll_error
     if events & (synod_poll_in | hangup) != 0 { canRead = true }
     if events & hangup != 0 {

@@ -204,7 +204,7 @@ package final class Connection: @unchecked Sendable {
       if wire.phase == .idle, !isMidSequence { tellNotifications() }
     }
     // The little that goes before a commit's answer leaves with it: it would wake the client for nothing.
-    if !awaitsCommit || wire.output.count > Self.withheldSizeBytes { flush() }
+    if !awaitsCommit || wire.output.count > Self.withheldSizeBytes { answer() }
     restIfIdle()
     isTurning = false
     guard !isEnded else { return }
@@ -221,6 +221,14 @@ package final class Connection: @unchecked Sendable {
     if !wire.output.isEmpty {
       request.isShown = true
       stream.send(&wire.output)
+    }
+  }
+
+  /// The same at the end of a turn.
+  private func answer() {
+    if !wire.output.isEmpty {
+      request.isShown = true
+      stream.answer(&wire.output)
     }
   }
 

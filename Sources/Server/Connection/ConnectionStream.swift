@@ -8,6 +8,8 @@ package protocol ConnectionStream: AnyObject, Sendable {
 
   /// Sends all of `bytes`, and leaves it empty.
   func send(_ bytes: inout WireBuffer)
+  /// The same for the last that a turn has to say, which may wait a moment for what other clients are told.
+  func answer(_ bytes: inout WireBuffer)
   /// What was given to `send` and has not left yet.
   var unsentSizeBytes: Int { get }
   /// Blocks, while others go on, until no more than `limit` bytes are unsent or the time has passed. False: the connection
@@ -45,4 +47,8 @@ package protocol ConnectionStream: AnyObject, Sendable {
   func schedule(afterNanoseconds: UInt64, _ body: @escaping @Sendable () -> Void)
   /// Ends the connection at once, and every wait on it.
   func abort()
+}
+
+extension ConnectionStream {
+  package func answer(_ bytes: inout WireBuffer) { send(&bytes) }
 }

@@ -38,6 +38,11 @@ final class SocketStream: ConnectionStream, StreamHandler, @unchecked Sendable {
     bytes.removeAll()
   }
 
+  func answer(_ bytes: inout WireBuffer) {
+    bytes.withBytes { socket.answer($0) }
+    bytes.removeAll()
+  }
+
   var unsentSizeBytes: Int { socket.bufferedBytes }
 
   func awaitRoom(limit: Int, timeoutNanoseconds: UInt64) -> Bool {
