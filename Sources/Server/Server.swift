@@ -77,7 +77,7 @@ package final class Server: Sendable {
     tls = options.tls
     var groupOptions = EventLoopGroup.Options(loops: options.loops)
     groupOptions.maximumThreads = options.maximumThreads
-    // Longer ones cost transactions that share rows more than they spare: a client that waits keeps its locks.
+    // Short, because a client that waits keeps its locks; a millisecond was no faster.
     groupOptions.answerDelayNanoseconds = 300_000
     group = try EventLoopGroup(groupOptions)
     services.whenEnded { [departures] _ in

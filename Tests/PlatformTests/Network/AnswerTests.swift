@@ -3,7 +3,7 @@ import Platform
 import Synchronization
 import Testing
 
-/// Answers that leave together. Each test also runs with loops that withhold nothing, as where the kernel has no io_uring.
+/// Answers that leave together. Most tests also run with loops that withhold nothing, as where the kernel has no io_uring.
 @Suite(.timeLimit(.minutes(5))) struct AnswerTests {
   /// Only the end of a round sends a batch, and no handler loses its loop by itself, however slow the machine.
   private static let never: UInt64 = 600_000_000_000
