@@ -12,7 +12,8 @@ package import Encoding
 //
 //   1. drop     a table that one range deletion above it, at or below the horizon, hides whole: no reading, no writing
 //   2. level 0  when it has too many sublevels (or tables): those that overlap nothing older nor the base level are moved,
-//               else the oldest are merged into the base level; a prefix in age, so that what stays is newer
+//               else the oldest are merged into the base level; a prefix in age, so that what stays is newer.
+//               While they are little beside what they overlap there, they are merged with each other (`gathering`)
 //   3. level n  whose size exceeds its aim the most: the table that overlaps the fewest bytes below for its size, moved
 //               where it overlaps nothing
 //   4. garbage  tables whose garbage can go: at the bottom rewritten in place, above it (when deletions prevail) merged
@@ -37,6 +38,8 @@ package struct CompactionPlan: Hashable, Sendable {
   /// The inputs by level; level 0 oldest first.
   package var inputs: [Int: [TableMetadata]]
   package var outputLevel: Int
+  /// Tables of the output level that lie among the inputs and stay, in key order (TableStore+Sparing.swift).
+  var spared: [TableMetadata] = []
 
   package init(kind: Kind, inputs: [Int: [TableMetadata]], outputLevel: Int) {
     self.kind = kind
@@ -186,6 +189,26 @@ package struct CompactionPicker: Sendable {
       size += table.sizeBytes
     }
     return merge([0: chosen], into: base)
+  }
+
+  /// Level 0 merged into one run of its own, where that is cheaper than `plan`. Flushes are small where commits come one by
+  /// one, since each fills a block of the log: four of them would have the whole base level written again.
+  package func gathering(insteadOf plan: CompactionPlan) -> CompactionPlan? {
+    guard plan.kind == .merge, sublevelCount > 1, let above = plan.inputs[0], above.count == levels[0].count,
+      let below = plan.inputs[plan.outputLevel]
+    else { return nil }
+    func sum(_ tables: [TableMetadata], _ part: (TableMetadata) -> UInt64) -> Double {
+      tables.reduce(0) { $0 + Double(part($1)) }
+    }
+    let (size, sizeBelow) = (sum(above, \.sizeBytes), sum(below, \.sizeBytes))
+    let least = Double(options.ratio) / 2
+    // By entries, too: a deletion is small, and keeps a whole row on the disk.
+    guard sizeBelow > least * size, sum(below, \.entryCount) > least * sum(above, \.entryCount) else { return nil }
+    // Growing by `added` each time, gathering has written about size² / 2 added by now. Once that is as much as going down
+    // costs, it is time to.
+    let added = sum(above.filter { $0.sequence != above[0].sequence }, \.sizeBytes)
+    guard size * size < 2 * added * sizeBelow else { return nil }
+    return CompactionPlan(kind: .merge, inputs: [0: above], outputLevel: 0)
   }
 
   /// The plan with everything of the output level between the first and the last key of the inputs: they may leave a gap

@@ -24,14 +24,17 @@ extension TableStore {
       // In this order: the places come behind the flush that they need.
       let litter = compaction.litter.withLock { $0 }
       let set = current
-      guard picker(set, options.horizon(false)).pick(clearing: litter) != nil else {
+      guard self.picker(set, options.horizon(false)).pick(clearing: litter) != nil else {
         compaction.litter.withLock { if $0 == litter { $0 = nil } }
         return false
       }
       let horizon = options.horizon(true)
-      guard let plan = picker(set, horizon).pick(clearing: litter) else { return false }
+      let picker = self.picker(set, horizon)
+      guard let picked = picker.pick(clearing: litter) else { return false }
+      let plan = try sparing(picked, set)
       if hasRoom(for: plan) {
-        try carryOut(plan, set, horizon)
+        // Neither litter nor a disk that is short is helped by what stays in level 0.
+        try carryOut((litter == nil ? picker.gathering(insteadOf: plan) : nil) ?? plan, set, horizon)
       } else if try !makeDo(without: plan, litter, set, horizon) {
         throw .disk(DiskError(.noSpace, operation: "merge tables in", path: tablesDirectory))
       }
@@ -44,7 +47,8 @@ extension TableStore {
     try compaction.run { () throws(StorageError) in
       let set = current
       let picker = picker(set, options.horizon(true))
-      guard !picker.isClear(places), let plan = picker.pick(clearing: places) else { return false }
+      guard !picker.isClear(places), let picked = picker.pick(clearing: places) else { return false }
+      let plan = try sparing(picked, set)
       guard hasRoom(for: plan) else { return try makeDo(without: plan, places, set, picker.horizon) }
       try carryOut(plan, set, picker.horizon)
       return true
@@ -140,6 +144,7 @@ extension TableStore {
     }
     var filter = GarbageFilter(horizon: horizon, deeper: deeper, deletions: deletions, options: options.table)
     var limits = TableOutput.Limits()
+    limits.gaps = plan.spared.map(\.lower)
     if let below = deeper.first {
       limits.below = below
       limits.overlapSizeBytes = options.compaction.overlapTables * UInt64(options.table.tableSizeBytes)
@@ -158,7 +163,7 @@ extension TableStore {
   }
 
   /// The open tables of the plan, as runs, newest first.
-  private func tables(of plan: CompactionPlan, in set: TableSet) -> [[Table]] {
+  func tables(of plan: CompactionPlan, in set: TableSet) -> [[Table]] {
     var runs: [[Table]] = []
     for (level, metadata) in plan.inputs.sorted(by: { $0.key < $1.key }) {
       let numbers = Set(metadata.map(\.number))

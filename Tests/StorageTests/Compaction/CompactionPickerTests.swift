@@ -89,6 +89,30 @@ import Testing
     #expect(plan.inputs[0] == Array(level0.prefix(2)))
   }
 
+  @Test func littleOverMuchIsGathered() throws {
+    func isGathered(_ sizes: [UInt64], over size: UInt64, entries: UInt64 = 100_000, sublevels: Int = 4) throws -> Bool
+    {
+      let level0 = sizes.enumerated().map { Self.table(UInt64($0.offset + 1), 10, 20, size: $0.element) }
+      var below = Self.table(99, 10, 20, size: size)
+      below.entryCount = entries
+      var picker = Self.picker([0: level0, 6: [below]], sublevels: sublevels)
+      picker.options.baseLevelSizeBytes = .max
+      picker.options.level0Tables = 4
+      guard let plan = picker.gathering(insteadOf: try #require(picker.pick())) else { return false }
+      #expect(plan == CompactionPlan(kind: .merge, inputs: [0: level0], outputLevel: 0))
+      return true
+    }
+    #expect(try isGathered([10, 10, 10, 10], over: 201))
+    #expect(try !isGathered([10, 10, 10, 10], over: 200))
+    // They may delete or overwrite a fifth of it.
+    #expect(try !isGathered([10, 10, 10, 10], over: 100_000, entries: 2000))
+    // By now it has cost as much.
+    #expect(try isGathered([2400, 10, 10, 10], over: 100_000))
+    #expect(try !isGathered([2500, 10, 10, 10], over: 100_000))
+    // It would come out as it is.
+    #expect(try !isGathered([10, 10, 10, 10], over: 100_000, sublevels: 1))
+  }
+
   @Test func hiddenTablesAreDropped() throws {
     let hidden = Self.table(1, 10, 20, versions: 1...10)
     let newer = Self.table(2, 21, 30, versions: 5...12)

@@ -55,6 +55,90 @@ import Testing
     return nil
   }
 
+  /// As commits that come one by one leave them: a few keys each, all over a large table, under snapshots of several ages.
+  @Test(arguments: UInt64(1)...3)
+  func smallFlushesDoNotRewriteAllEachTime(seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    var options = TableStoreOptions()
+    options.table.tableSizeBytes = 32 << 10
+    var harness = try StoreHarness(SimulatedDisk(seed: seed), options)
+    func key(_ number: Int) -> [UInt8] { Array("k\(10_000 + number)".utf8) }
+    func value() -> [UInt8] { (0..<60).map { _ in UInt8(random.below(256)) } }
+    harness.write((0..<3000).map { .put(key($0), value()) })
+    try harness.flush()
+    try harness.store.compactAll()
+    let whole = harness.store.compactionStatistics.writtenSizeBytes
+    var wentDown = 0
+    for round in 1...240 {
+      let place = random.below(3000)
+      var writes: [VersionedModel.Write] = [
+        .put(key(random.below(50)), value()), .delete(key(2999 - random.below(50))),
+      ]
+      writes += (0..<3).map { _ in .put(key(random.below(3000)), value()) }
+      if random.oneIn(5) { writes.append(.deleteRange(key(place), key(place + 8))) }
+      harness.write(writes)
+      try harness.flush()
+      harness.horizon.value = Version(harness.version - min(harness.version - 1, 5))
+      while try harness.store.compactOnce() {}
+      #expect(harness.store.current.sublevels.count < options.compaction.level0Sublevels)
+      if harness.store.current.levels[0].isEmpty { wentDown += 1 }
+      guard round % 10 == 0 else { continue }
+      for snapshot in [harness.horizon.value, Version(harness.version)] {
+        let all = KeyRange(lower: [], upper: nil)
+        let isSame = try StoreHarness.scan(harness.store, all, at: snapshot) == harness.model.scan(all, at: snapshot)
+        #expect(isSame, "round \(round) at \(snapshot)")
+      }
+      if round == 60 {
+        #expect(harness.store.compactionStatistics.writtenSizeBytes - whole < 4 * whole)
+        try harness.reopen()
+      }
+    }
+    // Every fourth flush would make it sixty times.
+    #expect((1...4).contains(wentDown))
+  }
+
+  /// Writes of all kinds at a few places, with tables between them that nothing touches.
+  @Test(arguments: UInt64(1)...12)
+  func tablesThatNothingFallsIntoStay(seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    var options = StoreHarness.tinyOptions()
+    options.compaction.baseLevelSizeBytes = seed % 2 == 0 ? .max : 4000
+    var harness = try StoreHarness(SimulatedDisk(seed: seed), options)
+    func key(_ number: Int) -> [UInt8] { Array("k\(10_000 + number)".utf8) }
+    func value() -> [UInt8] { (0..<30).map { _ in UInt8(random.below(256)) } }
+    harness.write((0..<400).map { .put(key(5 * $0), value()) })
+    try harness.flush()
+    try harness.store.compactAll()
+    func cold() -> [UInt64] {
+      let within = harness.store.current.levels.joined().map(\.metadata)
+      return within.filter { precedes(key(400), $0.lower) && precedes($0.upper, key(800)) }.map(\.number)
+    }
+    let before = cold()
+    try #require(before.count > 3)
+    for round in 1...60 {
+      for _ in 0...random.below(4) {
+        let place = [0, 1000, 1800][random.below(3)] + random.below(220)
+        let kinds: [VersionedModel.Write] = [
+          .put(key(place), value()), .delete(key(place)), .deleteRange(key(place), key(place + 1 + random.below(40))),
+        ]
+        harness.write([kinds[random.below(3)]])
+      }
+      try harness.flush()
+      if random.oneIn(4) { harness.horizon.value = Version(harness.version - 1) }
+      while try harness.store.compactOnce() {}
+      for level in harness.store.current.levels.dropFirst() {
+        #expect(!zip(level, level.dropFirst()).contains { $0.metadata.overlaps($1.metadata) }, "round \(round)")
+      }
+      if random.oneIn(10) { try harness.reopen() }
+      for snapshot in [max(Version(1), harness.horizon.value), Version(harness.version)] {
+        let all = KeyRange(lower: [], upper: nil)
+        let isSame = try StoreHarness.scan(harness.store, all, at: snapshot) == harness.model.scan(all, at: snapshot)
+        try #require(isSame, "round \(round) at \(snapshot)")
+      }
+    }
+    #expect(cold() == before)
+  }
+
   @Test(arguments: shapes)
   func matchesTheModel(_ shape: Shape) throws {
     let difference = try Self.run(shape)
