@@ -1,8 +1,8 @@
 internal import Encoding
 internal import Synchronization
 
-// A session's statements outside of a block are transactions of their own, most of which only read. To make and to free the
-// object would cost more than the read of a row, so the next one is the same object.
+// A session's statements outside of a block are transactions of their own, most of which read or write one row. To make and to
+// free the object would cost more than the read of that row, so the next one is the same object.
 
 extension TransactionOptions {
   /// The level at which it reads: what is older is read as it is.
@@ -11,10 +11,27 @@ extension TransactionOptions {
 }
 
 extension Transaction {
-  /// Begins again as another transaction, if this one is over and has left nothing behind: neither with others (it has not
-  /// written, locked or been certified) nor in its own fields. Otherwise false, and nothing happens.
+  /// For who began its commit with `beginCommit`, has learnt that it succeeded, and will ask it nothing more: gives back the
+  /// memory of its writes, which would else last as long as the object, and lets it begin again.
+  package func retire() {
+    guard state == .committed else { return }
+    freeMemory()
+    isRetired = true
+  }
+
+  /// Begins again as another transaction, if this one is over and has left nothing behind: neither with others nor in its own
+  /// fields. Otherwise false, and nothing happens.
   func begins(again id: UInt64, _ options: TransactionOptions) -> Bool {
-    guard state == .committed, options.session == session, hasOnlyRead else { return false }
+    guard state == .committed, options.session == session, isPlain else { return false }
+    // Without the block of memory for the first write or lock there was neither.
+    if unsafe starter != nil || version != .zero {
+      guard isRetired, hasWrittenPlainly else { return false }
+      giveBackStarter()
+      gap = KeyGap()
+      usedMemory = nil
+      version = .zero
+    }
+    isRetired = false
     unsafe writes = WriteSet()
     unsafe footprint = Footprint()
     unsafe dependency = .zero
@@ -32,9 +49,9 @@ extension Transaction {
     return true
   }
 
-  private var hasOnlyRead: Bool {
-    // Without the block of memory for the first write or lock there was neither.
-    guard unsafe starter == nil, version == .zero, isolation != .serializable, !isDeposed else { return false }
+  /// It holds nothing, has never waited, and has no state that `begins(again:)` would leave as it is.
+  private var isPlain: Bool {
+    guard isolation != .serializable, !isDeposed else { return false }
     guard unsafe openCursors.isEmpty, openViews == 0, unsafe view == nil, unsafe statement == nil else { return false }
     guard savepointSerial == 0, metadata.isEmpty, ownSpaces.isEmpty, stamped == nil, staged == nil, lockedReads.isEmpty
     else {
@@ -44,5 +61,11 @@ extension Transaction {
     guard case .none = conflict else { return false }
     return unsafe held.isEmpty && rangeLocks.isEmpty && claim == nil && phase == nil && safety == nil
       && pendingEntry == nil && !hasPass && certifierPlace < 0
+  }
+
+  /// The same of what only writing and locking change.
+  private var hasWrittenPlainly: Bool {
+    emptied.isEmpty && moves.isEmpty && lostTrackCount == 0 && rewrittenSpaces.isEmpty && part == nil
+      && !staysInMemory && staleMemory == nil && ending == nil && !isPromised
   }
 }

@@ -94,6 +94,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   var ending: PreparedLocks?
   /// It commits what is prepared, which may take the last of the disk.
   var isPromised = false
+  /// See `retire`. A field that is added here must be known to Transaction+Reuse.swift, too.
+  var isRetired = false
 
   init(manager: TransactionManager, id: UInt64, options: TransactionOptions) {
     self.manager = manager
@@ -109,8 +111,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     if state == .active || state == .failed { rollback() }
     unsafe check(held.isEmpty && hold == nil && certifierPlace < 0 ? nil : "a transaction is over and holds something")
     freeMemory()
-    unsafe held.free()
-    unsafe free(starter)
+    giveBackStarter()
   }
 
   /// What is read: everything that committed at or below it. Takes the snapshot if there is none yet.
@@ -575,6 +576,13 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     if unsafe held.capacity == 0 { held = unsafe RawList(borrowing: block + used, capacity: heldCapacity) }
     unsafe used += heldCapacity * MemoryLayout<HeldLock>.stride
     if unsafe arena.sizeBytes == 0 { unsafe arena = unsafe Arena(borrowing: block + used, count: size - used) }
+  }
+
+  /// After `freeMemory`, when it holds no lock.
+  func giveBackStarter() {
+    unsafe held.free()
+    unsafe free(starter)
+    unsafe starter = nil
   }
 
   func freeMemory() {

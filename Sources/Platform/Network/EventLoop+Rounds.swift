@@ -8,6 +8,7 @@ internal import Synchronization
 extension EventLoop {
   /// Nothing is held for longer, but for the handler that runs then.
   private static var holdNanoseconds: UInt64 { 1_000_000 }
+  private static var usualHeldCount: Int { 32 }
 
   /// Whether others wait behind the handler that the calling thread runs: several for their turn, or any for a withheld answer.
   package static var isCrowded: Bool { LoopThread.current?.isCrowded ?? false }
@@ -17,8 +18,11 @@ extension EventLoop {
   package static func whenAtLeisure(_ body: @escaping @Sendable () -> Void) {
     guard let loop = LoopThread.current?.loop else { return body() }
     loop.held.withLock { held in
-      if held.isEmpty { loop.heldUntil.store(synod_boot_nanoseconds() &+ holdNanoseconds, ordering: .relaxed) }
-      held.append(body)
+      if held.isEmpty {
+        loop.heldUntil.store(synod_boot_nanoseconds() &+ holdNanoseconds, ordering: .relaxed)
+        held.reserveCapacity(usualHeldCount)
+      }
+      held.append(LoopWork(body: body))
     }
     // Either whoever takes the loop sees it, or this thread sees that the loop is gone.
     atomicMemoryFence(ordering: .sequentiallyConsistent)
@@ -40,11 +44,11 @@ extension EventLoop {
   func sendAnswers() { for connection in answers.send() { enqueue(connection) } }
 
   func runHeld() {
-    let bodies = held.withLock { held in
+    let due = held.withLock { held in
       heldUntil.store(0, ordering: .relaxed)
       defer { held = [] }
       return held
     }
-    for body in bodies { body() }
+    for work in due { work.body() }
   }
 }

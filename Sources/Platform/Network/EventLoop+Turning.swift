@@ -182,7 +182,7 @@ extension EventLoop {
     }
     let all = events | source.pendingEvents
     source.pendingEvents = 0
-    var mail: [EventSource.Mail] = []
+    var mail: [LoopWork] = []
     if !source.mail.isEmpty { swap(&mail, &source.mail) }
     source.isCheckedOut = true
     solo.note(source.token)
@@ -194,6 +194,7 @@ extension EventLoop {
       while !thread.afterwards.isEmpty { thread.afterwards.removeFirst()() }
       return false
     }
+    if !mail.isEmpty { source.keepRoom(of: &mail) }
     checkIn(source)
     return thread.afterwards.isEmpty || runAfterwards(thread)
   }
@@ -221,7 +222,7 @@ extension EventLoop {
     switch item {
     case .run(let body): return run(body, thread)
     case .mail(let source, let body):
-      source.mail.append(body)
+      source.mail.append(LoopWork(body: body))
       return source.isCheckedOut ? true : dispatch(source, 0, thread)
     case .job(let job): return run({ unsafe job.runSynchronously(on: asUnownedTaskExecutor()) }, thread)
     case .readable(let source): return dispatch(source, synod_poll_in, thread)

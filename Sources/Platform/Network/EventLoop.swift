@@ -76,7 +76,7 @@ package final class EventLoop: @unchecked Sendable {
   let timers = Mutex(TimerHeap())
   let earliestTimer = Atomic<UInt64>(.max)
   /// What waits until it has nothing else at hand (EventLoop+Rounds.swift), and when it is run at the latest; 0: there is nothing.
-  let held = Mutex<[@Sendable () -> Void]>([])
+  let held = Mutex<[LoopWork]>([])
   let heldUntil = Atomic<UInt64>(0)
 
   // What only the turner touches, between handlers.

@@ -16,8 +16,6 @@ internal import CSynod
 /// holder's" only by the thread that has the source checked out; both pass from thread to thread through the loop's word
 /// or its inbox (release, acquire).
 package class EventSource: @unchecked Sendable {
-  typealias Mail = @Sendable () -> Void
-
   /// The loop that turns it, for life.
   package final let loop: EventLoop
 
@@ -26,7 +24,7 @@ package class EventSource: @unchecked Sendable {
   final var isCheckedOut = false
   final var isQueued = false
   final var pendingEvents: UInt32 = 0
-  final var mail: [Mail] = []
+  final var mail: [LoopWork] = []
 
   // The holder's.
   /// Asks for another turn after this one, though nothing happened.
@@ -36,11 +34,18 @@ package class EventSource: @unchecked Sendable {
 
   init(loop: EventLoop) { self.loop = loop }
 
+  /// Takes back the array of mail that was read: a connection gets some for each commit.
+  final func keepRoom(of read: inout [LoopWork]) {
+    guard mail.isEmpty, read.capacity <= 4 else { return }
+    read.removeAll(keepingCapacity: true)
+    swap(&mail, &read)
+  }
+
   /// The descriptor that the loop watches, and for what. Read once, when the loop takes it in.
   var registration: (descriptor: Int32, events: UInt32) { (-1, 0) }
 
   /// One turn: on the thread that has it checked out. `events` are epoll's bits and those of `LoopEvents`.
-  func turn(_ events: UInt32, _ mail: [Mail], _ thread: LoopThread) { for body in mail { body() } }
+  func turn(_ events: UInt32, _ mail: [LoopWork], _ thread: LoopThread) { for work in mail { work.body() } }
 
   /// Something came while it was checked out: on the turning thread, so only atomics may be touched.
   func noticed(_ events: UInt32) {}
@@ -50,6 +55,11 @@ package class EventSource: @unchecked Sendable {
 
   /// From any thread: the loop stops and wants the holder to end soon.
   func abandon() {}
+}
+
+/// A function that waits to be run. In an array by itself it would be put into a box of its own.
+struct LoopWork {
+  let body: @Sendable () -> Void
 }
 
 /// Our own event bits, where epoll has none.

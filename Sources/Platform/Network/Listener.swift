@@ -90,8 +90,8 @@ package final class Listener: EventSource, @unchecked Sendable {
 
   override var registration: (descriptor: Int32, events: UInt32) { (descriptor, synod_poll_in) }
 
-  override func turn(_ events: UInt32, _ mail: [Mail], _ thread: LoopThread) {
-    for body in mail { body() }
+  override func turn(_ events: UInt32, _ mail: [LoopWork], _ thread: LoopThread) {
+    for work in mail { work.body() }
     wantsTurn = false
     guard !isFinished else { return }
     if stopRequested.load(ordering: .acquiring) || events & LoopEvents.stop != 0 {

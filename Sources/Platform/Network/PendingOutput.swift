@@ -1,5 +1,5 @@
-/// Bytes that the kernel did not take yet: appended at the end, consumed at the front. Empty, it holds no memory, so that
-/// an idle connection costs none.
+/// Bytes that the kernel did not take yet: appended at the end, consumed at the front. Empty, it holds no more memory than it
+/// was told to keep, so that an idle connection costs next to none.
 @safe
 struct PendingOutput: ~Copyable {
   private var memory: UnsafeMutableRawPointer?
@@ -7,7 +7,12 @@ struct PendingOutput: ~Copyable {
   private var start = 0
   private var end = 0
 
-  init() { unsafe memory = nil }
+  private let keptSizeBytes: Int
+
+  init(keepingBytes keptSizeBytes: Int = 0) {
+    unsafe memory = nil
+    self.keptSizeBytes = keptSizeBytes
+  }
   deinit { unsafe memory?.deallocate() }
 
   var count: Int { end - start }
@@ -27,7 +32,8 @@ struct PendingOutput: ~Copyable {
   mutating func consume(_ size: Int) {
     precondition(size >= 0 && size <= count)
     start += size
-    if start == end { removeAll() }
+    guard start == end else { return }
+    if capacity <= keptSizeBytes { (start, end) = (0, 0) } else { removeAll() }
   }
 
   mutating func removeAll() {

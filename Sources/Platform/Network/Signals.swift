@@ -62,8 +62,8 @@ package final class SignalSource: EventSource, @unchecked Sendable {
 
   override var registration: (descriptor: Int32, events: UInt32) { (descriptor, synod_poll_in) }
 
-  override func turn(_ events: UInt32, _ mail: [Mail], _ thread: LoopThread) {
-    for body in mail { body() }
+  override func turn(_ events: UInt32, _ mail: [LoopWork], _ thread: LoopThread) {
+    for work in mail { work.body() }
     if events & LoopEvents.stop != 0 {
       for signal in signals { _ = synod_signal_restore(signal.rawValue) }
       isFinished = true

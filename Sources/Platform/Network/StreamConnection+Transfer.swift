@@ -120,10 +120,12 @@ extension StreamConnection {
 
   @inline(never)
   private func sendAlone() {
+    // `send` begins with what is withheld.
     var answer = PendingOutput()
     swap(&answer, &withheld)
     unsafe send(answer.bytes)
-    answer.removeAll()
+    answer.consume(answer.count)
+    swap(&answer, &withheld)
   }
 
   /// What the kernel took; nil where the connection broke.

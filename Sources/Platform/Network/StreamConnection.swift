@@ -59,7 +59,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   var closeReason: CloseReason?
   var timeLimit: TimerToken?
   /// An answer that leaves with those of others, or before anything else is done here. Not beside `pending`.
-  var withheld = PendingOutput()
+  var withheld = PendingOutput(keepingBytes: 256)
   /// The loop's: see `AnswerBatch`.
   var isInBatch = false
   /// Only a peer on this machine takes a processor from the loop when it is answered.
@@ -200,12 +200,12 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   override func abandon() { abort() }
 
-  override func turn(_ events: UInt32, _ mail: [Mail], _ thread: LoopThread) {
+  override func turn(_ events: UInt32, _ mail: [LoopWork], _ thread: LoopThread) {
     if events & LoopEvents.registered != 0 { begin(events) }
     sendWithheld()
-    for body in mail {
+    for work in mail {
       sendWithheld()
-      body()
+      work.body()
     }
     guard phase != .closed else {
       wantsTurn = false

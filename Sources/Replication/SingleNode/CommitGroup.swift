@@ -14,6 +14,8 @@ final class CommitGroup: @unchecked Sendable {
   /// Threads that sleep on `word`.
   var waiterCount = 0
   var callbacks: [Callback] = []
+  /// Room for so many is taken at once: it would grow under the pipeline's lock.
+  static let usualCallbackCount = 24
   /// Changes when the group is delivered, has failed, or one of its waiters is to write it.
   let word = FutexWord()
   /// What its record says of when it was made.

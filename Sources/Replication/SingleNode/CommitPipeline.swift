@@ -307,6 +307,7 @@ package final class CommitPipeline: CommitLog {
         } else {
           let group = group(of: version, &state)
           ask(group, durable: durable, &state)
+          if group.callbacks.isEmpty { group.callbacks.reserveCapacity(CommitGroup.usualCallbackCount) }
           group.callbacks.append(callback)
         }
         guard !state.isRunning else { return }

@@ -223,6 +223,8 @@ final class TableWriter {
   @inline(__always)
   private func refreshOwn(_ transaction: Transaction) {
     if unsafe transaction.id == own.transaction && transaction.ownSpaces.count == own.spaces { return }
+    // Hardly any transaction has made a table.
+    if unsafe own.spaces == 0 && transaction.ownSpaces.isEmpty && !own.isOwn.isEmpty { return }
     let storages = [table.storage] + indexes.map(\.descriptor.storage)
     unsafe own = (
       transaction.id, transaction.ownSpaces.count, storages.map { transaction.ownSpaces.contains($0.rawValue) }

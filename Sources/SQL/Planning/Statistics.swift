@@ -277,9 +277,14 @@ package final class StatisticsStore: Sendable {
   }
   func changed(_ storage: ObjectID, by delta: Int) {
     tables.withLock { tables in
-      // Where they lie: every statement that adds or deletes rows comes here.
+      // Where they lie, and not by a subscript that may remove, which allocates: every statement that adds or deletes rows
+      // comes here.
       let isDue =
-        tables.known[storage]?.add(rows: delta) ?? tables.filling[storage, default: .init(rows: 0)].add(rows: delta)
+        if let place = tables.known.index(forKey: storage) {
+          tables.known.values[place].add(rows: delta)
+        } else {
+          tables.filling[storage, default: .init(rows: 0)].add(rows: delta)
+        }
       if isDue { mark(storage, &tables) }
     }
   }

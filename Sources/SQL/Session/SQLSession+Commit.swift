@@ -47,6 +47,7 @@ extension SQLSession {
     case .done(let version):
       if version != nil { shareDefinitions() }
       if let version { reportCommit(version.rawValue) }
+      if version != nil { transaction.retire() }
       return false
     case .pending:
       pendingCommit = PendingCommit(transaction: transaction, isDurable: durable, tag: tag)
@@ -66,6 +67,7 @@ extension SQLSession {
     }
     shareDefinitions()
     reportCommit(pending.transaction.version.rawValue)
+    pending.transaction.retire()
     committed()
     if let tag = pending.tag { sink.completed(tag) }
   }

@@ -204,7 +204,7 @@ package final class Connection: @unchecked Sendable {
       if wire.phase == .idle, !isMidSequence { tellNotifications() }
     }
     // The little that goes before a commit's answer leaves with it: it would wake the client for nothing.
-    if !awaitsCommit || wire.output.count > Self.withheldSizeBytes { answer() }
+    if !awaitsCommit || wire.output.count > Self.sizeBeforeCommitBytes { flush(endsTurn: true) }
     restIfIdle()
     isTurning = false
     guard !isEnded else { return }
@@ -216,23 +216,15 @@ package final class Connection: @unchecked Sendable {
     }
   }
 
-  /// Sends what is in `output`.
-  func flush() {
-    if !wire.output.isEmpty {
-      request.isShown = true
-      stream.send(&wire.output)
-    }
+  /// Sends what is in `output`. At the end of a turn it may leave together with the answers to others.
+  func flush(endsTurn: Bool = false) {
+    guard !wire.output.isEmpty else { return }
+    request.isShown = true
+    if endsTurn { stream.answer(&wire.output) } else { stream.send(&wire.output) }
   }
 
-  /// The same at the end of a turn.
-  private func answer() {
-    if !wire.output.isEmpty {
-      request.isShown = true
-      stream.answer(&wire.output)
-    }
-  }
-
-  private static let withheldSizeBytes = 4096
+  /// So much output waits for the answer of a commit.
+  private static let sizeBeforeCommitBytes = 4096
 
   // MARK: In the middle of a statement
 

@@ -10,6 +10,7 @@ package enum MetricNames {
     "synod_statements_total": "Statements that were run.",
     "synod_connections_total": "Clients that came in.",
     "synod_connections": "Clients that are connected.",
+    "synod_batches_answers": "Whether answers to clients on this machine may leave together, which takes io_uring.",
     "synod_errors_total": "Statements that failed, by the class of their SQLSTATE.",
     "synod_transactions_total": "Transactions that ended, by outcome and reason.",
     "synod_ssi_conflicts_total": "Transactions that failed because no serial order would have them.",
@@ -97,6 +98,7 @@ extension Server {
     let database = self.database
     factory.collect(database.logWriteTimes, as: "synod_log_fsync_duration_seconds")
     let manager = services.sql.manager
+    let batchesAnswers = group.loops.allSatisfy(\.batchesAnswers)
     factory.collect {
       let statistics = database.statistics
       let transactions = manager.statistics
@@ -132,6 +134,7 @@ extension Server {
         MetricSample("synod_flushes_total", .counter, Double(statistics.flushes)),
         MetricSample("synod_compactions_total", .counter, Double(statistics.compactions)),
         MetricSample("synod_compaction_bytes_total", .counter, Double(statistics.compactionBytesWritten)),
+        MetricSample("synod_batches_answers", .gauge, batchesAnswers ? 1 : 0),
         MetricSample("synod_disk_short", .gauge, manager.isShortOfSpace ? 1 : 0),
         MetricSample("synod_database_size_bytes", .gauge, Double(statistics.tableBytes)),
         MetricSample("synod_slot_log_bytes", .gauge, Double(manager.keptLogSizeBytes)),

@@ -84,7 +84,7 @@ final class LockCrowd {
   var waitingOwners: [LockOwner] { unsafe waiters.map { unsafe $0.takeUnretainedValue() } }
 
   /// The strongest that anybody waits for; 0 if nobody waits.
-  var strongestWaiter: UInt8 { waitingOwners.reduce(0) { max($0, $1.waitStrength) } }
+  var strongestWaiter: UInt8 { unsafe waiters.reduce(0) { unsafe max($0, $1.takeUnretainedValue().waitStrength) } }
 
   func index(of owner: LockOwner) -> Int? {
     unsafe holders.firstIndex { unsafe $0.owner.toOpaque() == Unmanaged.passUnretained(owner).toOpaque() }
@@ -348,6 +348,8 @@ final class LockTable: @unchecked Sendable {
   /// From now on the node keeps its holders in a crowd, and its own copy of the key.
   private func makeCrowd(_ node: LockNodePointer) {
     let crowd = LockCrowd()
+    // A table's writers come together again and again.
+    unsafe crowd.holders.reserveCapacity(16)
     if let holder = unsafe node.pointee.holder {
       unsafe crowd.holders.append(LockCrowd.Holder(owner: holder, strength: node.pointee.strength))
       unsafe crowd.count(node.pointee.strength, 1)

@@ -160,6 +160,24 @@ import Testing
     }
   }
 
+  /// Mail may take long, or wait for what the client says to the answer.
+  @Test(arguments: delays)
+  func anAnswerLeavesBeforeItsConnectionsNextMail(_ delay: UInt64) throws {
+    try withCrowd(4, delay: delay) { crowd in
+      let over = Tally()
+      crowd.loop.execute {
+        crowd.served[0].execute { crowd.served[0].answer([1]) }
+        crowd.served[0].execute {
+          // It keeps the loop, so the round does not end.
+          crowd.expect(0, [1])
+          over.add()
+        }
+        for other in crowd.served.dropFirst() { other.execute {} }
+      }
+      over.wait(for: 1)
+    }
+  }
+
   @Test(arguments: delays)
   func aClientThatHasGoneEndsOnlyItsOwnConnection(_ delay: UInt64) throws {
     try withCrowd(6, delay: delay) { crowd in

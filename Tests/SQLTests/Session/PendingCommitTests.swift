@@ -28,6 +28,39 @@ import Transactions
     #expect(test.session().lines("TABLE t") == ["i", "1"])
   }
 
+  /// Such a session's transactions are one object, and its statements' plans stay: neither may remember the one before.
+  @Test(arguments: [true, false])
+  func oneCommitAfterTheOther(writesInline: Bool) throws {
+    let test = try TestSQL()
+    let session = test.session()
+    session.deferral = CommitDeferral(writesInline: writesInline)
+    func run(_ text: String) throws {
+      let sink = KeptResult(session)
+      try session.execute(text, sink)
+      guard let pending = session.pendingCommit else { return }
+      let done = DispatchSemaphore(value: 0)
+      pending.whenDone { _ in done.signal() }
+      done.wait()
+      try session.finishCommit(nil, sink)
+    }
+    try run(
+      "BEGIN; CREATE TABLE t (i int PRIMARY KEY, u int UNIQUE); PREPARE add (int, int) AS INSERT INTO t VALUES ($1, $2);"
+        + "EXECUTE add (0, 0); COMMIT")
+    for i in 1...5 {
+      try run("EXECUTE add (\(i), \(i))")
+      for values in ["\(i), -1", "-1, \(i)", "0, -1"] {
+        #expect(throws: SQLError.self) { try run("EXECUTE add (\(values))") }
+      }
+      try run("UPDATE t SET u = 10 * i WHERE i = \(i)")
+      try run("BEGIN; DELETE FROM t; ROLLBACK")
+      try run("SELECT pg_advisory_xact_lock(1) FROM t WHERE i = 0 FOR UPDATE")
+      try run("DELETE FROM t WHERE i = \(i) AND i % 2 = 0")
+    }
+    let other = test.session()
+    #expect(other.lines("SELECT sum(u) FROM t") == ["sum", "90"])
+    #expect(other.lines("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") == ["count", "0"])
+  }
+
   /// Else each of a loop's clients would find the log idle, and have a write of its own.
   @Test func aSessionDoesNotWriteByItselfWhileOthersWaitForItsLoop() throws {
     let test = try TestSQL()
