@@ -7,6 +7,7 @@ import cases
 import changes
 import coordination
 import costs
+import lasting
 import machine
 import replicated
 import size
@@ -19,7 +20,7 @@ def choose(options):
     everything = (
         cases.embedded(options) + cases.growth(options) + cases.served(options) + cases.isolation(options)
         + changes.changes(options) + coordination.coordination(options) + costs.costs(options) + size.size(options)
-        + replicated.replicated(options))
+        + lasting.lasting(options) + replicated.replicated(options))
     for case in everything:
         wanted = not options.only or any(
             text.lower() in case.name.lower() or text.lower() == case.group for text in options.only)
