@@ -26,6 +26,8 @@ extension Transaction {
     // Without the block of memory for the first write or lock there was neither.
     if unsafe starter != nil || version != .zero {
       guard isRetired, hasWrittenPlainly else { return false }
+      // A cursor that shows its writes has that, too.
+      guard usedMemory == nil || isKnownUniquelyReferenced(&usedMemory) else { return false }
       giveBackStarter()
       gap = KeyGap()
       usedMemory = nil

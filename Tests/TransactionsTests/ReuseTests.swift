@@ -1,5 +1,6 @@
 import Encoding
 import Platform
+import Storage
 import Testing
 import Transactions
 
@@ -35,7 +36,21 @@ import Transactions
     #expect(try second.lock("a", .update, .skipLocked) == .skipped)
     second.rollback()
     database.log.deliver()
+    #expect(!first.keepsOnly { _ in false })
+    first.retire()
+    #expect(first.keepsOnly { _ in false }, "its keys are given back")
     database.expectEmpty()
+  }
+
+  @Test func whoseCursorIsLeftOverDoesNotBeginAgain() throws {
+    let database = try TestDatabase()
+    let first = try database.begin(.readCommitted)
+    try first.put("a", "1")
+    let cursor = try first.cursor(KeyRange(lower: [], upper: nil))
+    try first.commit()
+    first.retire()
+    #expect(try next(database, .readCommitted, after: first) !== first)
+    #expect(throws: TransactionError.self) { try cursor.next() }
   }
 
   /// Against a dictionary, with another writer in between, and transactions of up to some hundred keys.

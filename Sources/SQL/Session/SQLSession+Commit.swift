@@ -22,7 +22,7 @@ package struct CommitDeferral: Sendable {
 
 /// A commit that is in the log and not yet chosen.
 package struct PendingCommit: Sendable {
-  let transaction: Transaction
+  package let transaction: Transaction
   let isDurable: Bool
   /// What the statement's answer is, unless it was given before.
   let tag: String?

@@ -191,6 +191,9 @@ package struct CompactionPicker: Sendable {
     return merge([0: chosen], into: base)
   }
 
+  /// For so many flushes level 0 stays where it is at most.
+  private static let gatheredFlushes: UInt64 = 64
+
   /// Level 0 merged into one run of its own, where that is cheaper than `plan`. Flushes are small where commits come one by
   /// one, since each fills a block of the log: four of them would have the whole base level written again.
   package func gathering(insteadOf plan: CompactionPlan) -> CompactionPlan? {
@@ -200,14 +203,15 @@ package struct CompactionPicker: Sendable {
     func sum(_ tables: [TableMetadata], _ part: (TableMetadata) -> UInt64) -> Double {
       tables.reduce(0) { $0 + Double(part($1)) }
     }
-    let (size, sizeBelow) = (sum(above, \.sizeBytes), sum(below, \.sizeBytes))
     let least = Double(options.ratio) / 2
     // By entries, too: a deletion is small, and keeps a whole row on the disk.
-    guard sizeBelow > least * size, sum(below, \.entryCount) > least * sum(above, \.entryCount) else { return nil }
-    // Growing by `added` each time, gathering has written about size² / 2 added by now. Once that is as much as going down
-    // costs, it is time to.
-    let added = sum(above.filter { $0.sequence != above[0].sequence }, \.sizeBytes)
-    guard size * size < 2 * added * sizeBelow else { return nil }
+    guard sum(below, \.sizeBytes) > least * sum(above, \.sizeBytes),
+      sum(below, \.entryCount) > least * sum(above, \.entryCount)
+    else { return nil }
+    // Now and then it goes down all the same: rows that are written again and again never grow, and what is deleted beside
+    // them may be large. A run has the sequence of its newest flush.
+    let periods = Set(above.map { $0.sequence / Self.gatheredFlushes })
+    guard periods.count == 1 else { return nil }
     return CompactionPlan(kind: .merge, inputs: [0: above], outputLevel: 0)
   }
 

@@ -31,9 +31,9 @@ extension TableStore {
       let horizon = options.horizon(true)
       let picker = self.picker(set, horizon)
       guard let picked = picker.pick(clearing: litter) else { return false }
-      let plan = try sparing(picked, set)
+      let plan = try sparing(picked, set, horizon)
       if hasRoom(for: plan) {
-        // Neither litter nor a disk that is short is helped by what stays in level 0.
+        // Litter is not cleared by what stays in level 0.
         try carryOut((litter == nil ? picker.gathering(insteadOf: plan) : nil) ?? plan, set, horizon)
       } else if try !makeDo(without: plan, litter, set, horizon) {
         throw .disk(DiskError(.noSpace, operation: "merge tables in", path: tablesDirectory))
@@ -48,7 +48,7 @@ extension TableStore {
       let set = current
       let picker = picker(set, options.horizon(true))
       guard !picker.isClear(places), let picked = picker.pick(clearing: places) else { return false }
-      let plan = try sparing(picked, set)
+      let plan = try sparing(picked, set, picker.horizon)
       guard hasRoom(for: plan) else { return try makeDo(without: plan, places, set, picker.horizon) }
       try carryOut(plan, set, picker.horizon)
       return true

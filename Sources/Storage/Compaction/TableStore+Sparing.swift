@@ -10,10 +10,11 @@ internal import Encoding
 // 1. A table is spared only where nothing from above lies within its bounds, neither an entry nor a range deletion.
 // 2. No table that is written reaches over one that is spared (`TableOutput.Limits.gaps`).
 // 3. Small tables are not spared, or each merge might add one.
+// 4. Nor are those with garbage that can go: one range deletion may hide all the rest, and nobody writes there again.
 
 extension TableStore {
   /// The plan without the tables of its output level that it would only copy.
-  func sparing(_ plan: CompactionPlan, _ set: TableSet) throws(StorageError) -> CompactionPlan {
+  func sparing(_ plan: CompactionPlan, _ set: TableSet, _ horizon: Version) throws(StorageError) -> CompactionPlan {
     var above = plan
     guard plan.kind == .merge, let below = above.inputs.removeValue(forKey: plan.outputLevel), !above.inputs.isEmpty
     else { return plan }
@@ -22,7 +23,8 @@ extension TableStore {
     let leastSizeBytes = UInt64(fittingTableOptions.tableSizeBytes / 4)
     var (merged, spared): ([TableMetadata], [TableMetadata]) = ([], [])
     for table in below {
-      if table.sizeBytes >= leastSizeBytes, try !Self.reach(table, runs, cursors) {
+      let hasGarbage = table.garbageCount > 0 && table.garbageVersion <= horizon
+      if table.sizeBytes >= leastSizeBytes, !hasGarbage, try !Self.reach(table, runs, cursors) {
         spared.append(table)
       } else {
         merged.append(table)

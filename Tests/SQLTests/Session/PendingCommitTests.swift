@@ -34,10 +34,12 @@ import Transactions
     let test = try TestSQL()
     let session = test.session()
     session.deferral = CommitDeferral(writesInline: writesInline)
+    var committed: [Transaction] = []
     func run(_ text: String) throws {
       let sink = KeptResult(session)
       try session.execute(text, sink)
       guard let pending = session.pendingCommit else { return }
+      committed.append(pending.transaction)
       let done = DispatchSemaphore(value: 0)
       pending.whenDone { _ in done.signal() }
       done.wait()
@@ -56,6 +58,8 @@ import Transactions
       try run("SELECT pg_advisory_xact_lock(1) FROM t WHERE i = 0 FOR UPDATE")
       try run("DELETE FROM t WHERE i = \(i) AND i % 2 = 0")
     }
+    for _ in 0..<2 { try run("UPDATE t SET u = 0 WHERE i = 0") }
+    if !writesInline { #expect(committed.last === committed.dropLast().last && committed.count > 2) }
     let other = test.session()
     #expect(other.lines("SELECT sum(u) FROM t") == ["sum", "90"])
     #expect(other.lines("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") == ["count", "0"])

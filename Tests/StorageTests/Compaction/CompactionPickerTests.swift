@@ -106,9 +106,6 @@ import Testing
     #expect(try !isGathered([10, 10, 10, 10], over: 200))
     // They may delete or overwrite a fifth of it.
     #expect(try !isGathered([10, 10, 10, 10], over: 100_000, entries: 2000))
-    // By now it has cost as much.
-    #expect(try isGathered([2400, 10, 10, 10], over: 100_000))
-    #expect(try !isGathered([2500, 10, 10, 10], over: 100_000))
     // It would come out as it is.
     #expect(try !isGathered([10, 10, 10, 10], over: 100_000, sublevels: 1))
   }

@@ -97,6 +97,37 @@ import Testing
     #expect((1...4).contains(wentDown))
   }
 
+  /// A counter is all that is written afterwards, so that level 0 never grows and nothing falls into the table again.
+  @Test(arguments: [false, true])
+  func whatIsDeletedGoesBesideACounter(isDroppedUnderASnapshot: Bool) throws {
+    var random = SeededRandomness(seed: 1)
+    var options = TableStoreOptions()
+    options.table.tableSizeBytes = 32 << 10
+    var harness = try StoreHarness(SimulatedDisk(seed: 1), options)
+    func key(_ number: Int) -> [UInt8] { Array("k\(10_000 + number)".utf8) }
+    func value(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8(random.below(256)) } }
+    func size() -> UInt64 { harness.store.current.levels.joined().reduce(0) { $0 + $1.metadata.sizeBytes } }
+    let large = 1000..<1020
+    harness.write((0..<2000).map { .put(key($0), value(large.contains($0) ? 10_000 : 40)) })
+    try harness.flush()
+    try harness.store.compactAll()
+    let whole = size()
+    if isDroppedUnderASnapshot {
+      harness.write([.deleteRange(key(large.lowerBound), key(large.upperBound))])
+      try harness.flush()
+      try harness.store.compactAll()
+    } else {
+      harness.write(large.map { .delete(key($0)) })
+    }
+    for _ in 1...70 {
+      harness.write([.put(key(0), value(8)), .put(key(1999), value(8))])
+      try harness.flush()
+      harness.horizon.value = Version(harness.version)
+      while try harness.store.compactOnce() {}
+    }
+    #expect(size() < whole - 190_000)
+  }
+
   /// Writes of all kinds at a few places, with tables between them that nothing touches.
   @Test(arguments: UInt64(1)...12)
   func tablesThatNothingFallsIntoStay(seed: UInt64) throws {
