@@ -391,7 +391,7 @@ final class TableScanSource: TableSource {
   private func tellStatistics() throws(SQLError) {
     guard isWhole, plan.scan.asOf == nil else { return }
     let table = plan.scan.table
-    if let sample, seen > 0 {
+    if let sample, seen > 0, state.services.statistics.wantsSample(table.storage, rows: seen) {
       state.services.statistics.set(table.storage, try TableStatistics(rows: Double(seen), sample, of: table))
     } else {
       state.services.statistics.observed(table.storage, rows: seen)

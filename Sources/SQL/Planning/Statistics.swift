@@ -271,9 +271,17 @@ package final class StatisticsStore: Sendable {
   }
 
   /// Whether a full scan should keep some of its rows: nobody has, or the table has changed much since.
-  func wantsSample(_ storage: ObjectID) -> Bool {
-    guard let known = find(storage) else { return true }
-    return !known.sample.hasLooked || known.rows > 2 * known.counted || known.counted > 2 * known.rows
+  ///
+  /// A sample has all plans over the table made anew, so a table that loses a few rows keeps it: a queue has one row, then
+  /// four, then one.
+  ///
+  /// - Parameter rows: how many a scan has just met.
+  func wantsSample(_ storage: ObjectID, rows: Int? = nil) -> Bool {
+    tables.withLock { tables in
+      guard let known = tables.known[storage], known.sample.hasLooked else { return true }
+      let rows = rows.map(Double.init) ?? known.rows
+      return rows > 2 * known.counted || known.counted > 2 * rows + TableStatistics.fewRows
+    }
   }
   func changed(_ storage: ObjectID, by delta: Int) {
     tables.withLock { tables in
@@ -291,10 +299,13 @@ package final class StatisticsStore: Sendable {
 }
 
 extension TableStatistics {
+  /// So many more or less make no plan a bad one.
+  fileprivate static let fewRows = 100.0
+
   /// Returns whether plans are to be made anew, which are then taken to be for the rows that there are now.
   fileprivate mutating func add(rows delta: Int) -> Bool {
     rows = max(0, rows + Double(delta))
-    guard rows > 2 * planned + 100 || planned > 2 * rows + 100 else { return false }
+    guard rows > 2 * planned + Self.fewRows || planned > 2 * rows + Self.fewRows else { return false }
     planned = rows
     return true
   }

@@ -38,8 +38,8 @@ package struct CompactionPlan: Hashable, Sendable {
   /// The inputs by level; level 0 oldest first.
   package var inputs: [Int: [TableMetadata]]
   package var outputLevel: Int
-  /// Tables of the output level that lie among the inputs and stay, in key order (TableStore+Sparing.swift).
-  var spared: [TableMetadata] = []
+  /// Keys before which a table of the output ends, in order (TableStore+Sparing.swift).
+  var cuts: [[UInt8]] = []
 
   package init(kind: Kind, inputs: [Int: [TableMetadata]], outputLevel: Int) {
     self.kind = kind
@@ -192,7 +192,7 @@ package struct CompactionPicker: Sendable {
   }
 
   /// For so many flushes level 0 stays where it is at most.
-  private static let gatheredFlushes: UInt64 = 64
+  static let gatheredFlushes: UInt64 = 64
 
   /// Level 0 merged into one run of its own, where that is cheaper than `plan`. Flushes are small where commits come one by
   /// one, since each fills a block of the log: four of them would have the whole base level written again.

@@ -125,8 +125,8 @@ extension TableStore {
       edit.garbageFloor = horizon
       edit.added = outputs.map { ManifestEdit.Addition(level: plan.outputLevel, table: $0) }
     }
-    try install(edit)
-    compaction.note(change)
+    let hasProbed = plan.kind == .merge && plan.outputLevel < TableSet.levelCount - 1
+    if try install(edit, probed: hasProbed ? set : nil) { compaction.note(change) }
   }
 
   /// Merges the plan's inputs and returns the new tables, synced but not installed.
@@ -137,16 +137,17 @@ extension TableStore {
     var builder = RangeDeletionBuilder()
     for table in inputs.joined() { builder.add(table.rangeDeletions) }
     let deletions = builder.build()
-    var deeper = set.levels[(plan.outputLevel + 1)...].map { $0.map(\.metadata) }
+    var deeper = Array(set.levels[(plan.outputLevel + 1)...])
     if plan.outputLevel == 0 {
       // Its inputs are the newest of that level: the others lie below.
-      deeper += set.levels[0].dropLast(inputs.count).map { [$0.metadata] }
+      deeper += set.levels[0].dropLast(inputs.count).map { [$0] }
     }
-    var filter = GarbageFilter(horizon: horizon, deeper: deeper, deletions: deletions, options: options.table)
+    let older = TableProbe(deeper.filter { !$0.isEmpty }.map(TableRun.init))
+    var filter = GarbageFilter(horizon: horizon, older: older, deletions: deletions, options: options.table)
     var limits = TableOutput.Limits()
-    limits.gaps = plan.spared.map(\.lower)
+    limits.cuts = plan.cuts
     if let below = deeper.first {
-      limits.below = below
+      limits.below = below.map(\.metadata)
       limits.overlapSizeBytes = options.compaction.overlapTables * UInt64(options.table.tableSizeBytes)
     }
     let output = makeOutput(deletions: filter.surviving(deletions), limits: limits)

@@ -9,6 +9,7 @@ internal import Synchronization
 //
 // 1. A cursor tells of every so many steps, with the key that it stands at: short scans tell nothing.
 // 2. Nothing is cleared while a snapshot is held that is older than the first scan's: it might keep everything.
+// 3. Where a cursor stands at a key that no table has, it is counted apart: a flush is enough for them, and comes much sooner.
 
 /// Keys at which tables are to be merged until none lies above another.
 package struct LitterPlaces: Hashable, Sendable {
@@ -32,8 +33,23 @@ final class Litter: Sendable {
     var count = 0
     var places = LitterPlaces()
     var oldest = Version.latest
+
+    /// Returns the count.
+    mutating func note(at key: [UInt8]?, in snapshot: Version) -> Int {
+      count += 1
+      oldest = min(oldest, snapshot)
+      places.version = max(places.version, snapshot)
+      guard let key else { return count }
+      if places.keys.count < Litter.mostKeys {
+        places.keys.append(key)
+      } else if count % 61 == 0 {
+        // From all over a long scan, not from its end alone.
+        places.keys[count % Litter.mostKeys] = key
+      }
+      return count
+    }
   }
-  private let tally = Mutex(Tally())
+  private let tallies = Mutex((inTables: Tally(), inMemory: Tally()))
   /// A cursor tells of so many steps at a time.
   let steps: Int
   private let leastCount: Int
@@ -49,32 +65,29 @@ final class Litter: Sendable {
     self.wake = wake
   }
 
-  func note(at key: [UInt8], in snapshot: Version) {
-    let count = tally.withLock { tally in
-      tally.count += 1
-      tally.oldest = min(tally.oldest, snapshot)
-      tally.places.version = max(tally.places.version, snapshot)
-      if tally.places.keys.count < Self.mostKeys {
-        tally.places.keys.append(key)
-      } else if tally.count % 61 == 0 {
-        // From all over a long scan, not from its end alone.
-        tally.places.keys[tally.count % Self.mostKeys] = key
-      }
-      return tally.count
+  /// - Parameter key: nil where memtables alone have it.
+  func note(at key: [UInt8]?, in snapshot: Version) {
+    let count = tallies.withLock {
+      key == nil ? $0.inMemory.note(at: nil, in: snapshot) : $0.inTables.note(at: key, in: snapshot)
     }
     if count % leastCount == 0 { wake() }
   }
 
-  /// The places, which are forgotten, if it is time to clear them.
+  /// What memtables had is gone, or in tables.
+  func noteFlush() { tallies.withLock { $0.inMemory = Tally() } }
+
+  /// The places, which are forgotten, if it is time to clear them; without keys where a flush will do.
   ///
   /// - Parameter entries: how many would be written for that.
   func take(horizon: Version, entries: (LitterPlaces) -> UInt64) -> LitterPlaces? {
-    let seen = tally.withLock { $0 }
-    guard seen.count >= leastCount, seen.oldest <= horizon,
-      UInt64(seen.count * steps) >= Self.stepsForEntry * entries(seen.places)
-    else { return nil }
-    tally.withLock { $0 = Tally() }
-    return seen.places
+    let (inTables, inMemory) = tallies.withLock { $0 }
+    let due = [inTables, inMemory].first { seen in
+      seen.count >= leastCount && seen.oldest <= horizon
+        && UInt64(seen.count * steps) >= Self.stepsForEntry * entries(seen.places)
+    }
+    guard let places = due?.places else { return nil }
+    tallies.withLock { $0 = (places.keys.isEmpty ? $0.inTables : Tally(), Tally()) }
+    return places
   }
 }
 
@@ -85,21 +98,37 @@ extension Engine {
       return false
     }
     if writer.withLock({ !$0.active.isEmpty && $0.active.oldestVersion <= places.version }) { try flush() }
-    store.compaction.clear(places)
+    if !places.keys.isEmpty { store.compaction.clear(places) }
     return true
   }
 
   /// What clearing writes, about. Long entries count as several.
   private func entries(at places: LitterPlaces) -> UInt64 {
-    let levels = store.current.levels.map { $0.map(\.metadata) }
+    let state = states.current
+    let levels = state.tables.levels.map { $0.map(\.metadata) }
     let filled = levels[1...].filter { !$0.isEmpty }
-    // The memtable and level 0 may reach over all of the first level below them.
-    var tables = levels[0] + (filled.first ?? [])
+    let (newest, least) = (TableProbe(state.tables.sublevels), store.leastSparedSizeBytes)
+    var tables = levels[0]
+    tables += (filled.first ?? []).filter { table in
+      places.concern(table) || !table.maySpare(from: least, .latest)
+        || newest.mayHaveAnything(from: table.lower, through: table.upper)
+        || state.memtables.contains(where: table.spansKey)
+    }
     for (above, level) in zip(filled, filled.dropFirst()) {
       let pushed = above.filter(places.concern)
       tables += level.filter { table in places.concern(table) || pushed.contains { $0.overlaps(table) } }
     }
     let waiting = writer.withLock { max($0.active.count, $0.active.usedBytes / 128) }
-    return tables.reduce(UInt64(waiting)) { $0 + max($1.entryCount, $1.sizeBytes / 64) }
+    let merged = tables.reduce(0) { $0 + max($1.entryCount, $1.sizeBytes / 64) }
+    // A flush alone brings the next merge a little nearer.
+    return UInt64(waiting) + (places.keys.isEmpty ? merged / CompactionPicker.gatheredFlushes : merged)
+  }
+}
+
+extension TableMetadata {
+  fileprivate func spansKey(of memtable: Memtable) -> Bool {
+    let cursor = MemtableCursor(memtable)
+    unsafe lower.withUnsafeBytes { unsafe cursor.seek($0, .latest) }
+    return unsafe cursor.isValid && upper.withUnsafeBytes { unsafe compareKeys(cursor.key, $0) <= 0 }
   }
 }

@@ -5,50 +5,70 @@ internal import Encoding
 //
 //   from above    ••                          •  •• •
 //   the level     [ catalog … ] [ cold ] [ cold ] [ … hot ]
-//   written       [ catalog … ]                   [ … hot ]
+//   written       [••][   …   ]                   [ … ][hot]
 //
 // 1. A table is spared only where nothing from above lies within its bounds, neither an entry nor a range deletion.
-// 2. No table that is written reaches over one that is spared (`TableOutput.Limits.gaps`).
-// 3. Small tables are not spared, or each merge might add one.
+// 2. No table that is written reaches over one that is spared (`TableOutput.Limits.cuts`).
+// 3. A small table is spared only between two large ones that are, or each merge might add one.
 // 4. Nor are those with garbage that can go: one range deletion may hide all the rest, and nobody writes there again.
+// 5. A long stretch that level 0 leaves alone becomes a table of its own, to be spared the next time. Deeper levels are not
+//    cut so: they have most of the files.
 
 extension TableStore {
   /// The plan without the tables of its output level that it would only copy.
   func sparing(_ plan: CompactionPlan, _ set: TableSet, _ horizon: Version) throws(StorageError) -> CompactionPlan {
-    var above = plan
-    guard plan.kind == .merge, let below = above.inputs.removeValue(forKey: plan.outputLevel), !above.inputs.isEmpty
+    var result = plan
+    guard plan.kind == .merge, let below = result.inputs.removeValue(forKey: plan.outputLevel), !result.inputs.isEmpty
     else { return plan }
-    let runs = tables(of: above, in: set)
-    let cursors = runs.map { LevelCursor(TableRun($0), cacheUse: .bypass) }
-    let leastSizeBytes = UInt64(fittingTableOptions.tableSizeBytes / 4)
-    var (merged, spared): ([TableMetadata], [TableMetadata]) = ([], [])
-    for table in below {
-      let hasGarbage = table.garbageCount > 0 && table.garbageVersion <= horizon
-      if table.sizeBytes >= leastSizeBytes, !hasGarbage, try !Self.reach(table, runs, cursors) {
-        spared.append(table)
-      } else {
-        merged.append(table)
-      }
+    let above = TableProbe(tables(of: result, in: set).map(TableRun.init))
+    let least = leastSparedSizeBytes
+    let numbers = Set(below.map(\.number))
+    let level = set.levels[plan.outputLevel].filter { numbers.contains($0.number) }
+    let untouched = level.map(\.metadata).map { table in
+      table.maySpare(from: 0, horizon) && !above.mayHaveAnything(from: table.lower, through: table.upper)
     }
-    above.inputs[plan.outputLevel] = merged.isEmpty ? nil : merged
-    above.spared = spared
-    return above
+    func stays(_ place: Int) -> Bool {
+      level.indices.contains(place) && untouched[place] && level[place].metadata.sizeBytes >= least
+    }
+    for (place, table) in level.enumerated() {
+      let metadata = table.metadata
+      if stays(place) || untouched[place] && stays(place - 1) && stays(place + 1) {
+        result.cuts.append(metadata.lower)
+        continue
+      }
+      result.inputs[plan.outputLevel, default: []].append(metadata)
+      // With a margin: it may come out a little smaller.
+      if plan.inputs[0] != nil { result.cuts += try Self.stretches(of: table, over: least + least / 4, beside: above) }
+    }
+    return result
   }
 
-  /// Whether anything of the runs lies within the table's bounds, or at its end.
-  private static func reach(
-    _ table: TableMetadata, _ runs: [[Table]], _ cursors: [LevelCursor]
-  ) throws(StorageError) -> Bool {
-    let (lower, upper) = (OwnedBytes(table.lower), OwnedBytes(table.upper))
-    defer { withExtendedLifetime((lower, upper)) {} }
-    for other in runs.joined()
-    where unsafe other.rangeDeletions.concerns(from: lower.bytes, through: upper.bytes, at: .latest) {
-      return true
+  var leastSparedSizeBytes: UInt64 { UInt64(fittingTableOptions.tableSizeBytes / 4) }
+
+  /// Where the stretches of whole leaves begin and end that nothing from above falls into.
+  private static func stretches(
+    of table: Table, over sizeBytes: UInt64, beside above: TableProbe
+  ) throws(StorageError) -> [[UInt8]] {
+    guard table.fileSizeBytes > sizeBytes else { return [] }
+    var cuts: [[UInt8]] = []
+    var start = (key: table.metadata.lower, offset: UInt64(0))
+    var end = start
+    func close() { if end.offset > start.offset + sizeBytes { cuts += [start.key, end.key] } }
+    for leaf in try table.leafEnds() where compareKeyArrays(end.key, leaf.key) < 0 {
+      if above.mayHaveAnything(from: end.key, through: leaf.key) {
+        close()
+        start = leaf
+      }
+      end = leaf
     }
-    for cursor in cursors {
-      unsafe try cursor.seek(lower.bytes, .latest)
-      if unsafe cursor.isValid && compareKeys(cursor.key, upper.bytes) <= 0 { return true }
-    }
-    return false
+    close()
+    return cuts
+  }
+}
+
+extension TableMetadata {
+  /// Whether it stays in a merge that has nothing for it.
+  func maySpare(from leastSizeBytes: UInt64, _ horizon: Version) -> Bool {
+    sizeBytes >= leastSizeBytes && (garbageCount == 0 || garbageVersion > horizon)
   }
 }

@@ -21,7 +21,8 @@ extension Engine {
       if let failure, failure == .closed { throw failure }
       guard let waiting else { return nil }
       defer { headroom.takenSizeBytes.store(0, ordering: .relaxed) }
-      try writeTables(waiting)
+      while try !writeTables(waiting) {}
+      litter.noteFlush()
       writer.withLock { writer in
         writer.waiting.removeFirst()
         assert(waiting.position.slot >= writer.flushed.slot && waiting.position.version >= writer.flushed.version)
@@ -57,15 +58,20 @@ extension Engine {
     try flush()
   }
 
-  private func writeTables(_ waiting: WaitingMemtable) throws(StorageError) {
+  /// False where it has to be done again.
+  private func writeTables(_ waiting: WaitingMemtable) throws(StorageError) -> Bool {
     let horizon = snapshots.collect()
     let memtable = waiting.memtable
     var builder = RangeDeletionBuilder()
     for deletions in memtable.rangeDeletions { builder.add(deletions) }
-    var filter = FlushFilter(horizon, builder.build())
+    let (deletions, set) = (builder.build(), store.current)
+    // What is taken in passes no filter, and its group may have deleted it again.
+    let older = waiting.staged.isEmpty ? TableProbe(set.runs) : nil
+    var filter = GarbageFilter(horizon: horizon, older: older, deletions: deletions, options: options.tables)
     // What is staged is read once, by the flush that takes it in; and a load says nothing of what will be asked for.
     let isOfLoad = !waiting.staged.isEmpty || memtable.hasStaged
-    let output = store.makeOutput(deletions: filter.surviving, fillsCache: options.flushFillsCache && !isOfLoad)
+    let output = store.makeOutput(
+      deletions: filter.surviving(deletions), fillsCache: options.flushFillsCache && !isOfLoad)
     let tables: [TableMetadata]
     do throws(StorageError) {
       let staged = try waiting.staged.isEmpty ? nil : TakenWrites(waiting.staged, self)
@@ -73,7 +79,7 @@ extension Engine {
       cursor.seekToFirst()
       while cursor.isValid {
         if let staged { unsafe try staged.write(before: cursor.key, cursor.version, to: output) }
-        guard unsafe filter.keeps(cursor.key, cursor.version) else {
+        guard unsafe filter.keeps(cursor.key, cursor.version, cursor.kind) else {
           cursor.leaveKey()
           continue
         }
@@ -88,9 +94,9 @@ extension Engine {
       throw error
     }
     // From here on the files are the store's: after an error the manifest may name them, or not.
-    try store.install(
+    return try store.install(
       flush: tables, position: FlushedPosition(slot: waiting.position.slot, version: waiting.position.version),
-      garbageFloor: horizon)
+      garbageFloor: horizon, probed: older == nil ? nil : set)
   }
 
   private func ensureDurable(_ slot: Slot) throws(StorageError) {
@@ -135,48 +141,5 @@ extension Engine {
       let rest = options.flushRetryNanoseconds
       return min(max(rest, 10 * (LinuxClock().bootNanoseconds - start)), 20 * rest)
     }
-  }
-}
-
-/// Which entries of a memtable reach the tables: see `GarbageFilter` for the rules; here something may always lie below.
-struct FlushFilter {
-  private let horizon: Version
-  private let deletions: RangeDeletions
-  private var probe: RangeDeletionProbe
-  private let lastKey = OwnedBytes()
-  private var isDecided = false
-  private var hasKey = false
-
-  init(_ horizon: Version, _ deletions: RangeDeletions) {
-    self.horizon = horizon
-    self.deletions = deletions
-    probe = RangeDeletionProbe([deletions], horizon)
-  }
-
-  /// Entries come in internal order. Behind one that is not kept, none of its key is.
-  mutating func keeps(_ key: UnsafeRawBufferPointer, _ version: Version) -> Bool {
-    if unsafe !hasKey || !lastKey.isEqual(key) {
-      unsafe lastKey.assign(key)
-      hasKey = true
-      isDecided = false
-    }
-    if version > horizon { return true }
-    if isDecided { return false }
-    isDecided = true
-    // What covers the newest version hides everything below as well, and stays.
-    return unsafe deletions.isEmpty || probe.newestVersion(covering: key) <= version
-  }
-
-  /// The range deletions that stay: every version above the horizon, and the newest of the others.
-  var surviving: RangeDeletions {
-    guard !deletions.isEmpty else { return .empty }
-    var result = RangeDeletionBuilder()
-    for index in 0..<deletions.count {
-      let fragment = unsafe deletions[index]
-      var versions = unsafe fragment.versions.filter { $0 > horizon }
-      if let newest = unsafe fragment.versions.first(where: { $0 <= horizon }) { versions.append(newest) }
-      result.add(unsafe .init(start: Array(fragment.start), end: Array(fragment.end), versions: versions))
-    }
-    return result.build()
   }
 }

@@ -23,7 +23,7 @@ internal import Platform
 //    one, F, is from where on snapshots read right; older ones are refused from then on (`TableSet.readFloor`).
 // 4. Range deletions and the root are in memory for as long as the table is open, and are kept.
 // 5. Flushes and compactions go on meanwhile. They move no version of these keys from above the table to below it without
-//    taking the table along, and then there is nothing left to mend.
+//    taking the table along, and then there is nothing left to mend. Nor do they drop a deletion of one (`TableStore.suspect`).
 
 extension Engine {
   /// What this node keeps of an interval, some of it if there is much; nil where it has not applied enough.
@@ -98,6 +98,7 @@ extension Engine {
   package func mend(
     _ path: String, ask: (EntryQuestion) -> EntryAnswer?
   ) throws(StorageError) -> Bool {
+    if let table = store.current.levels.joined().first(where: { $0.path == path }) { store.suspect(table) }
     while true {
       // Before the set: all of it is in there.
       let flushed = store.flushed.version

@@ -75,6 +75,7 @@ extension ReadState {
       if memtable.count > 0 { sources.append((.memtable(MemtableCursor(memtable)), bound)) }
       deletions += memtable.rangeDeletions.filter { $0.concerns(range, at: snapshot) }
     }
+    let inMemory = sources.count
     for interval in staged.joined() where takesStaged && interval.version <= snapshot {
       let cursor = TakenCursor(interval, in: self, cacheUse)
       if try cursor.hasAny(of: range) { sources.append((.taken(cursor), interval.version)) }
@@ -84,7 +85,7 @@ extension ReadState {
     }
     deletions += tables.rangeDeletions(in: range).filter { $0.concerns(range, at: snapshot) }
     let cursor = VisibleCursor(MergingCursor(sources), deletions, range, at: snapshot, direction)
-    if takesStaged { cursor.tell(gaps, litter) }
+    if takesStaged { cursor.tell(gaps, litter, memtables: inMemory) }
     return cursor
   }
 }

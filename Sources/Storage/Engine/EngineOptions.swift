@@ -41,8 +41,8 @@ package struct EngineOptions: Sendable {
   /// After so many deleted keys at the beginning of its range, a scan asks how far they reach (Gaps.swift).
   package var gapDeletions = 16
   /// A scan tells of so many hidden entries at a time, and nothing is cleared before so many have (Litter.swift).
-  package var litterSteps = 512
-  package var leastLitterCount = 1024
+  package var litterSteps = 128
+  package var leastLitterCount = 4096
   /// How often a store at rest looks for space to give back, and how much is worth it (Engine+Space.swift).
   package var spaceLookNanoseconds: UInt64 = 10_000_000_000
   package var leastHiddenSizeBytes: UInt64 = 16 << 20

@@ -284,6 +284,15 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
 
   /// The key of the current entry, also after `collect`.
   @inline(__always) var sourceKey: UnsafeRawBufferPointer { unsafe sources[top].key }
+
+  /// Whether the first so many sources have all that is left of the current key; also after `collect`.
+  func isKeyOnly(inFirst number: Int) -> Bool {
+    guard isValid, top < number else { return false }
+    return unsafe (0..<heapCount).allSatisfy {
+      unsafe heap[$0].source < number || compareKeys(heap[$0].bytes, sourceKey) != 0
+    }
+  }
+
   /// The source that `collect` met last, and how often in a row.
   @exclusivity(unchecked) private var winner = -1
   @exclusivity(unchecked) private var wins = 0

@@ -34,6 +34,8 @@ package final class VisibleCursor<Base: InternalCursor> {
   // Unsafe: the state that has the sources has them, too. A counted reference would be one line that all readers write.
   @exclusivity(unchecked) private var gaps: Unmanaged<Gaps>?
   @exclusivity(unchecked) private var litter: Unmanaged<Litter>?
+  /// How many of the sources, the first, are memtables.
+  @exclusivity(unchecked) private var memtables = 0
   /// How many more hidden entries are stepped over until that is told, and how many keys were shown meanwhile.
   @exclusivity(unchecked) private var untilLitter = Int.max
   @exclusivity(unchecked) private var shown = 0
@@ -77,7 +79,8 @@ package final class VisibleCursor<Base: InternalCursor> {
   }
 
   /// Who learns of what it steps over.
-  func tell(_ gaps: Gaps, _ litter: Litter) {
+  func tell(_ gaps: Gaps, _ litter: Litter, memtables: Int) {
+    unsafe self.memtables = memtables
     unsafe (self.gaps, self.litter) = unsafe (.passUnretained(gaps), .passUnretained(litter))
     unsafe untilLitter = litter.steps
   }
@@ -222,7 +225,9 @@ package final class VisibleCursor<Base: InternalCursor> {
   @inline(never)
   private func tellLitter() {
     guard let litter = unsafe litter?.takeUnretainedValue() else { return }
-    if unsafe 2 * shown <= litter.steps { unsafe litter.note(at: lastKey.array, in: snapshot) }
+    if unsafe 2 * shown <= litter.steps {
+      unsafe litter.note(at: base.isKeyOnly(inFirst: memtables) ? nil : lastKey.array, in: snapshot)
+    }
     unsafe (untilLitter, shown) = (litter.steps, 0)
   }
 

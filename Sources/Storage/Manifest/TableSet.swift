@@ -28,6 +28,8 @@ package final class TableSet: @unchecked Sendable {
   package let maximumVersion: Version
   /// What older snapshots show may be missing: the set took the place of others when a checkpoint was installed.
   package let readFloor: Version
+  /// How many tables had become suspect when it was made (`TableStore.suspect`).
+  let suspicions: Int
   let cache: BlockCache
   let gate: ReadGate
   /// The runs again, reachable without touching their reference counts.
@@ -35,9 +37,13 @@ package final class TableSet: @unchecked Sendable {
   let runCount: Int
 
   /// - Parameter levels: level 0 in any order, the others in any order but without overlap.
-  package init(levels: [[Table]], cache: BlockCache, reusing old: TableSet? = nil, readFloor: Version = .zero) {
+  package init(
+    levels: [[Table]], cache: BlockCache, reusing old: TableSet? = nil, readFloor: Version = .zero,
+    newSuspicions: Int = 0
+  ) {
     precondition(levels.count == Self.levelCount)
     self.readFloor = max(readFloor, old?.readFloor ?? .zero)
+    suspicions = (old?.suspicions ?? 0) + newSuspicions
     var sorted = levels
     sorted[0].sort { ($0.metadata.sequence, $0.number) < ($1.metadata.sequence, $1.number) }
     for level in 1..<Self.levelCount {

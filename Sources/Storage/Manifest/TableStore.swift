@@ -210,21 +210,26 @@ package final class TableStore: @unchecked Sendable {
   /// No tables, where the flush had nothing to write, only move the position.
   ///
   /// After an error the set is as before, and the tables' files are the store's to remove, when no manifest can name
-  /// them: the flush is repeated with new ones.
+  /// them: the flush is repeated with new ones. The same holds where it returns false.
+  @discardableResult
   package func install(
-    flush tables: [TableMetadata], position: FlushedPosition, garbageFloor: Version? = nil
-  ) throws(StorageError) {
+    flush tables: [TableMetadata], position: FlushedPosition, garbageFloor: Version? = nil, probed: TableSet? = nil
+  ) throws(StorageError) -> Bool {
     var edit = ManifestEdit()
     edit.flushed = position
     edit.garbageFloor = garbageFloor
     edit.added = tables.map { ManifestEdit.Addition(level: 0, table: $0) }
-    try install(edit)
+    guard try install(edit, probed: probed) else { return false }
     compaction.wake()
+    return true
   }
 
-  /// Makes the edit durable and publishes the set that it leads to. Does nothing, but for removing what it was to add, where a
-  /// table that it removes has left the set: it was damaged, and written anew meanwhile.
-  func install(_ edit: ManifestEdit) throws(StorageError) {
+  /// Makes the edit durable and publishes the set that it leads to. Does nothing, but for removing what it was to add, and returns
+  /// false where a table that it removes has left the set: it was damaged, and written anew meanwhile.
+  ///
+  /// - Parameter probed: the set by which deletions were left out. The same happens where a table has become suspect since.
+  @discardableResult
+  func install(_ edit: ManifestEdit, probed: TableSet? = nil) throws(StorageError) -> Bool {
     var edit = edit
     let moved = Set(edit.removed.map(\.number))
     let isNew = edit.added.map { !moved.contains($0.table.number) }
@@ -234,16 +239,16 @@ package final class TableStore: @unchecked Sendable {
         throw .disk(error)
       }
     }
-    let removed = try installing.withLock { (installation) throws(StorageError) -> [Table] in
+    let removed = try installing.withLock { (installation) throws(StorageError) -> [Table]? in
       let old = current
       // Replay begins behind it: were it to fall, what is in tables would be applied once more.
       assert(edit.flushed.map { $0.slot >= installation.manifest.state.flushed.slot } ?? true, "flushed falls")
       let isStale = edit.removed.contains { removal in
         !old.levels[removal.level].contains { $0.number == removal.number }
       }
-      guard !isStale else {
+      guard !isStale, (probed ?? old).suspicions == old.suspicions else {
         remove(edit.added.indices.filter { isNew[$0] }.map { edit.added[$0].table.number })
-        return []
+        return nil
       }
       for index in edit.added.indices where edit.added[index].level == 0 && edit.removed.isEmpty {
         edit.added[index].table.sequence = (old.levels[0].last?.metadata.sequence ?? 0) + 1
@@ -275,7 +280,19 @@ package final class TableStore: @unchecked Sendable {
       let kept = Set(edit.added.map(\.table.number))
       return known.values.filter { !kept.contains($0.number) }
     }
+    guard let removed else { return false }
     finishInstalling(without: removed)
+    return true
+  }
+
+  /// Before a table is mended. It may then get keys that it never had, hidden by newer entries: so from now on every deletion
+  /// within its bounds is kept, and who has asked its filters before begins anew.
+  func suspect(_ table: Table) {
+    installing.withLock { _ in
+      guard table.markSuspect() else { return }
+      let old = current
+      published.withLock { $0 = TableSet(levels: old.levels, cache: cache, reusing: old, newSuspicions: 1) }
+    }
   }
 
   /// Step 6, and what follows from the new set.

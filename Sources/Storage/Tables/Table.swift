@@ -26,7 +26,7 @@ package struct TableLookup {
 /// The root block and the range deletions stay in memory, charged to the cache's budget; everything else goes through the
 /// cache. The file is removed with the last reference once `markObsolete` was called: cursors and pinned sets keep it.
 ///
-/// `@unchecked Sendable`: everything is written by the initialiser and only read from then on, save for two atomics.
+/// `@unchecked Sendable`: everything is written by the initialiser and only read from then on, save for its atomics.
 @safe
 package final class Table: @unchecked Sendable {
   package let metadata: TableMetadata
@@ -47,6 +47,7 @@ package final class Table: @unchecked Sendable {
   let footer: TableFooter
   private let reservedSizeBytes: Int
   private let isObsolete = Atomic<Bool>(false)
+  private let suspicion = Atomic<Bool>(false)
   /// Counts searches that found their key since the last that did not, up to `trustedStreak`: see `find`.
   private let streak = Atomic<UInt8>(0)
   private static var trustedStreak: UInt8 { 4 }
@@ -104,6 +105,12 @@ package final class Table: @unchecked Sendable {
 
   /// The file goes when nobody uses the table any more. Only after the manifest edit that drops it is durable.
   func markObsolete() { isObsolete.store(true, ordering: .releasing) }
+
+  /// Somebody has begun to mend it: see `TableStore.suspect`.
+  var isSuspect: Bool { suspicion.load(ordering: .acquiring) }
+
+  /// False if it was before.
+  func markSuspect() -> Bool { !suspicion.exchange(true, ordering: .acquiringAndReleasing) }
 
   var reader: BlockReader {
     BlockReader(
@@ -233,6 +240,23 @@ package final class Table: @unchecked Sendable {
       return unsafe TableLookup(
         outcome: found.isDelete ? .delete : .put, version: Version(found.version),
         value: UnsafeRawBufferPointer(start: data.base + found.valueOffset, count: found.valueLength))
+    }
+  }
+
+  /// The filter of the leaf that would have this key; nil behind the last.
+  func filter(for key: UnsafeRawBufferPointer) throws(StorageError) -> BlockHandle? {
+    guard let entry = unsafe root.seekIndex(key, UInt64.max - 1, tails: rootTails) else { return nil }
+    return unsafe try child(root, entry, ofRoot: true).filter
+  }
+
+  /// For each leaf about its last key, and how much of the file lies before that. The last ends right behind the table.
+  func leafEnds() throws(StorageError) -> [(key: [UInt8], offset: UInt64)] {
+    let end = metadata.upperIsExclusive ? metadata.upper : metadata.upper + [0]
+    return unsafe try (0..<root.restartCount).map { (place) throws(StorageError) in
+      let entry = unsafe root.entry(at: root.restartOffset(place))
+      let offset = unsafe try child(root, entry, ofRoot: true).handle.offset
+      let key = unsafe Array(UnsafeRawBufferPointer(start: root.base + entry.keyOffset, count: entry.unshared))
+      return (place + 1 < (unsafe root.restartCount) && compareKeyArrays(key, end) < 0 ? key : end, offset)
     }
   }
 

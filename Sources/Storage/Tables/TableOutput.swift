@@ -21,8 +21,8 @@ package final class TableOutput {
     /// Tables that the next level below holds, in key order, and how many of their bytes a table may overlap.
     package var below: [TableMetadata] = []
     package var overlapSizeBytes = UInt64.max
-    /// Keys that no table may reach over, in order. Neither entries nor range deletions lie at them.
-    var gaps: [[UInt8]] = []
+    /// Keys before which a table ends, in order.
+    var cuts: [[UInt8]] = []
     package init() {}
   }
 
@@ -41,7 +41,7 @@ package final class TableOutput {
   private var finished: [TableMetadata] = []
   private var paths: [String] = []
   private var nextBelow = 0
-  private var nextGap = 0
+  private var nextCut = 0
   private var overlapSizeBytes: UInt64 = 0
   /// Bytes of finished tables.
   package private(set) var writtenSizeBytes: UInt64 = 0
@@ -76,10 +76,10 @@ package final class TableOutput {
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) throws(StorageError) {
     if unsafe !hasKey || !lastKey.isEqual(key) {
-      while nextGap < limits.gaps.count,
-        unsafe limits.gaps[nextGap].withUnsafeBytes({ unsafe compareKeys($0, key) < 0 })
+      while nextCut < limits.cuts.count,
+        unsafe limits.cuts[nextCut].withUnsafeBytes({ unsafe compareKeys($0, key) <= 0 })
       {
-        try passGap()
+        try passCut()
       }
       if unsafe builder != nil && shouldCut(before: key) { try finishTable(before: unsafe Array(key)) }
       unsafe lastKey.assign(key)
@@ -90,7 +90,7 @@ package final class TableOutput {
 
   /// Finishes the last table, with the range deletions that are left. The tables, in key order.
   package func finish() throws(StorageError) -> [TableMetadata] {
-    while nextGap < limits.gaps.count { try passGap() }
+    while nextCut < limits.cuts.count { try passCut() }
     if builder != nil || nextDeletion < deletions.count { try finishTable(before: nil) }
     return finished
   }
@@ -112,12 +112,12 @@ package final class TableOutput {
     return new
   }
 
-  /// Finishes what lies before the next gap.
-  private func passGap() throws(StorageError) {
-    let gap = limits.gaps[nextGap]
-    nextGap += 1
-    let hasDeletions = nextDeletion < deletions.count && compareKeyArrays(deletions[nextDeletion].start, gap) < 0
-    if builder != nil || hasDeletions { try finishTable(before: gap) }
+  /// Finishes what lies before the next cut.
+  private func passCut() throws(StorageError) {
+    let key = limits.cuts[nextCut]
+    nextCut += 1
+    let hasDeletions = nextDeletion < deletions.count && compareKeyArrays(deletions[nextDeletion].start, key) < 0
+    if builder != nil || hasDeletions { try finishTable(before: key) }
   }
 
   private func shouldCut(before key: UnsafeRawBufferPointer) -> Bool {

@@ -42,6 +42,25 @@ import Testing
     #expect(compared > 100)
   }
 
+  /// Each new sample has every session plan its statements over the table anew.
+  @Test func aQueueKeepsItsSampleWhileItIsShort() throws {
+    let session = try TestSQL().session()
+    func fill(_ rows: Int, with value: Int) {
+      _ = session.lines("DELETE FROM t WHERE id > 0; INSERT INTO t SELECT generate_series(1, \(rows)), \(value)")
+      #expect(session.lines("SELECT count(*) FROM t WHERE a > 0")[1] == "\(rows)")
+    }
+    func isSampled(_ value: Int, rows: Int) -> Bool { estimate(session, "a = \(value)") == rows }
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, a int)")
+    fill(90, with: 1)
+    #expect(isSampled(1, rows: 90))
+    fill(30, with: 2)
+    #expect(!isSampled(2, rows: 30))
+    fill(200, with: 3)
+    #expect(isSampled(3, rows: 200))
+    fill(30, with: 4)
+    #expect(isSampled(4, rows: 30))
+  }
+
   @Test(arguments: [
     "t LIKE 'a%'", "t LIKE 'abcdefgh%'", "t LIKE 'abcdefgh1%'", "t LIKE 'abcdefghi2%'", "t LIKE 'a%1'", "t ~ '^é'",
     "t ~* '^1A'", "t ILIKE 'AB%'", "starts_with(t, 'abcdefg')", "t NOT LIKE 'a%'", "t LIKE '1%'",

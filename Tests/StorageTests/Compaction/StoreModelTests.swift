@@ -97,6 +97,59 @@ import Testing
     #expect((1...4).contains(wentDown))
   }
 
+  /// Two places that are written again and again lie in one file with much that is not.
+  @Test(arguments: UInt64(1)...6)
+  func whatIsLeftAloneBecomesATableOfItsOwn(seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    var options = TableStoreOptions()
+    (options.table.tableSizeBytes, options.table.blockSizeBytes, options.table.indexBlockSizeBytes) = (
+      256 << 10, 512, 256
+    )
+    options.compaction.level0Sublevels = 1
+    var harness = try StoreHarness(SimulatedDisk(seed: seed), options)
+    func key(_ number: Int) -> [UInt8] { Array("k\(10_000 + number)".utf8) }
+    func value() -> [UInt8] { (0..<60).map { _ in UInt8(random.below(256)) } }
+    harness.write((0..<3000).map { .put(key($0), value()) })
+    try harness.flush()
+    try harness.store.compactAll()
+    try #require(harness.store.current.levels.joined().count == 1)
+    let places = [random.below(100), 1450 + random.below(100)]
+    var written: [UInt64] = []
+    for round in 1...8 {
+      for place in places {
+        harness.write([.deleteRange(key(place), key(place + 20))])
+        harness.write([.put(key(place + round), value()), .put(key(place + 21), value())])
+      }
+      try harness.flush()
+      harness.horizon.value = Version(harness.version)
+      let before = harness.store.compactionStatistics.writtenSizeBytes
+      while try harness.store.compactOnce() {}
+      written.append(harness.store.compactionStatistics.writtenSizeBytes - before)
+      let now = Version(harness.version)
+      let isSame = try StoreHarness.scan(harness.store, .all, at: now) == harness.model.scan(.all, at: now)
+      try #require(isSame && harness.store.current.levels[0].isEmpty, "round \(round)")
+    }
+    #expect(written.dropFirst().allSatisfy { $0 < written[0] / 8 }, "\(written)")
+    #expect(harness.store.current.levels.joined().count <= 4)
+  }
+
+  /// Above the last level and with nothing below it, it is merged in its place until it is gone.
+  @Test func aRangeDeletionGoesThatEndsWhereATableBegins() throws {
+    var random = SeededRandomness(seed: 1)
+    var options = StoreHarness.tinyOptions()
+    (options.compaction.baseLevelSizeBytes, options.compaction.level0Sublevels) = (4000, 1)
+    var harness = try StoreHarness(SimulatedDisk(seed: 1), options)
+    harness.write((0..<400).map { .put(Array("k\(1000 + $0)".utf8), (0..<30).map { _ in UInt8(random.below(256)) }) })
+    try harness.flush()
+    try harness.store.compactAll()
+    let last = try #require(harness.store.current.levels.last).map(\.metadata)
+    harness.write([.deleteRange(last[0].lower, last[1].lower)])
+    try harness.flush()
+    harness.horizon.value = Version(harness.version)
+    #expect(try (0..<20).contains { _ in try !harness.store.compactOnce() })
+    #expect(harness.store.current.levels.joined().map(\.metadata) == Array(last.dropFirst()))
+  }
+
   /// A counter is all that is written afterwards, so that level 0 never grows and nothing falls into the table again.
   @Test(arguments: [false, true])
   func whatIsDeletedGoesBesideACounter(isDroppedUnderASnapshot: Bool) throws {

@@ -86,6 +86,62 @@ import Testing
     #expect(try rest() < whole / 10 && engine.entries(.all, at: Version(2), .forward).count == 2)
   }
 
+  /// The even keys of `count` lie in the last level.
+  private func engine(evenKeys count: Int) throws -> Engine {
+    var options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
+    (options.litterSteps, options.tables.tableSizeBytes, options.tables.bloomBitsPerKey) = (64, 1 << 20, 30)
+    options.compaction = CompactionOptions()
+    let engine = try EngineDriver(seed: 1, spread: 1, options: options).engine
+    try engine.apply(1, 1, [stride(from: 0, to: count, by: 2).map { .put(Self.key($0), [1]) }])
+    engine.publish(Version(1))
+    try engine.compact()
+    return engine
+  }
+
+  @Test(arguments: [Direction.forward, .reverse])
+  func whatCameAndWentInMemoryTakesOnlyAFlush(_ direction: Direction) throws {
+    let engine = try engine(evenKeys: 20_000)
+    let before = engine.statistics
+    let jobs = (0..<300).map { Self.key(5000) + Self.key($0) }
+    try engine.apply(2, 2, [jobs.map { .put($0, [1]) }, jobs.map { .delete($0) }])
+    engine.publish(Version(3))
+    let queue = KeyRange(prefix: Self.key(5000) + [1])
+    for round in UInt8(0)..<30 {
+      // A new beginning each time, so that no gap is known.
+      let range = KeyRange(lower: queue.lower + [0, 0, round], upper: jobs[299] + [round])
+      #expect(try engine.entries(range, at: Version(3), direction).isEmpty)
+      while try engine.work() {}
+    }
+    let after = engine.statistics
+    #expect(after.flushes == before.flushes + 1 && after.memtableEntries == 0)
+    #expect(after.tablesPerLevel == before.tablesPerLevel && after.compaction == before.compaction)
+  }
+
+  @Test(arguments: [false, true])
+  func aFlushKeepsTheDeletionsThatHideSomething(isHeld: Bool) throws {
+    let engine = try engine(evenKeys: 100)
+    try engine.apply(2, 2, [[11, 12, 31].map { .put(Self.key($0), [2]) }])
+    engine.publish(Version(2))
+    let hold = isHeld ? engine.retainVisible() : nil
+    let ranges: [VersionedModel.Write] = [31, 40].map { .deleteRange(Self.key($0), Self.key($0) + [9]) }
+    try engine.apply(3, 3, [[11, 12, 13, 14].map { .delete(Self.key($0)) } + ranges])
+    engine.publish(Version(3))
+    try engine.flush()
+    let table = try #require(engine.pinTables().checkpoint.tables.first { $0.minimumVersion > Version(1) })
+    #expect((table.deleteCount, table.rangeDeletionCount) == (isHeld ? (4, 2) : (2, 1)))
+    #expect(try engine.entries(.all, at: Version(3)).count == 47)
+    if let hold { #expect(try engine.entries(.all, at: hold.version).count == 52) }
+  }
+
+  @Test func aRangeDeletionOfNothingLeavesNoTable() throws {
+    let engine = try engine(evenKeys: 100)
+    let before = engine.statistics.tablesPerLevel
+    try engine.apply(2, 2, [[.put(Self.key(31), [1])], [.deleteRange(Self.key(31), Self.key(31) + [9])]])
+    engine.publish(Version(3))
+    try engine.flush()
+    #expect(engine.statistics.tablesPerLevel == before && engine.flushedPosition.version == Version(3))
+  }
+
   @Test func oneOlderVersionOfEachRowStays() throws {
     let engine = try engine(keeping: 1)
     try engine.apply(3, 3, [(0..<1000).map { .put(Self.key($0), [2]) }])

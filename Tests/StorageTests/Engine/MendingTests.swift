@@ -2,6 +2,7 @@ import Encoding
 import Platform
 import Simulation
 import Storage
+import Synchronization
 import Testing
 
 /// Damaged tables that are written anew with what another node's engine keeps, whose tables are laid out otherwise.
@@ -142,6 +143,48 @@ import Testing
       }
     }
     #expect(pair.mended > 8)
+  }
+
+  /// The peer still has a put that this node has collected with its deletion, and has that deletion no more: a newer put took its
+  /// place. So the mended table gets a key that its filter did not know, and only that newer put hides it.
+  @Test(arguments: [false, true])
+  func aKeyThatMendingBringsStaysDeleted(isFlushFirst: Bool) throws {
+    let duringFlush = Mutex<(@Sendable () throws -> Void)?>(nil)
+    var options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
+    options.tables.bloomBitsPerKey = 30
+    let peer = try EngineDriver(seed: 2, spread: 1, options: options).engine
+    options.ensureDurable = { _ in try duringFlush.withLock { $0.take() }?() }
+    let driver = try EngineDriver(seed: 1, spread: 1, options: options)
+    let node = driver.engine
+    @Sendable func write(_ version: UInt64, _ writes: [VersionedModel.Write], to engines: Engine...) throws {
+      for engine in engines {
+        try engine.apply(version, version, [writes])
+        engine.publish(Version(version))
+      }
+    }
+    try write(1, [.put([1], [1]), .put([2], [1]), .put([3], [1])], to: node, peer)
+    try peer.compact()
+    try write(2, [.delete([2])], to: node, peer)
+    try node.compact()
+    try write(3, [.put([2], [3])], to: node, peer)
+    try peer.flush()
+    let path = node.path(of: try #require(node.pinTables().checkpoint.tables.first))
+    driver.disk.flip(path, at: 10)
+    if isFlushFirst {
+      duringFlush.withLock { $0 = { _ = try node.mend(path) { try? peer.answer($0) } } }
+      try write(4, [.delete([2])], to: node)
+      try node.flush()
+    } else {
+      let isMended = try node.mend(path) { question in
+        #expect(throws: Never.self) {
+          try write(4, [.delete([2])], to: node)
+          try node.flush()
+        }
+        return try? peer.answer(question)
+      }
+      #expect(isMended)
+    }
+    #expect(try node.verify().isEmpty && node.entries(.all, at: Version(4)).map(\.key) == [[1], [3]])
   }
 
   @Test func whereNobodyAnswersNothingChanges() throws {
