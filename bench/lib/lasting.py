@@ -13,6 +13,13 @@ SCRIPTS = {
         "\\set id random(1, 1000)\n"
         "WITH seen AS (UPDATE visitor SET visits = visits + 1 WHERE id = :id RETURNING id)\n"
         "INSERT INTO journal (visitor) SELECT id FROM seen;\n"),
+    "an outbox that is filled, emptied and counted": (
+        "INSERT INTO outbox (body) VALUES (repeat('x', 200));\n"
+        "DELETE FROM outbox WHERE id IN (SELECT id FROM outbox ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED) RETURNING body;\n"
+        "SELECT count(*) FROM outbox;\n"),
+    "claims that are taken and given back": (
+        "\\set id random(1, 1000000)\nINSERT INTO claim VALUES (:id, :client_id) ON CONFLICT DO NOTHING;\n"
+        "DELETE FROM claim WHERE holder = :client_id;\n"),
 }
 
 
@@ -32,7 +39,9 @@ def fill(world, server) -> None:
         "INSERT INTO visitor SELECT generate_series(1, 1000), 0", "CREATE TABLE stored (id bigint PRIMARY KEY, value text)",
         f"INSERT INTO stored SELECT i * (9223372036854775806 / {world.options.rows}), "
         f"md5(i::text) || md5('a' || i) || md5('b' || i) FROM generate_series(1, {world.options.rows}) i",
-        "CREATE TABLE journal (id bigserial PRIMARY KEY, visitor int)", "VACUUM FULL stored", "CHECKPOINT")
+        "CREATE TABLE journal (id bigserial PRIMARY KEY, visitor int)",
+        "CREATE TABLE outbox (id bigserial PRIMARY KEY, body text)", "CREATE TABLE claim (id int PRIMARY KEY, holder int)",
+        "VACUUM FULL stored", "CHECKPOINT")
 
 
 def commits(world, system: str, script: str) -> dict:
@@ -45,4 +54,4 @@ def commits(world, system: str, script: str) -> dict:
         world.settle()
         return cases.pgbench(world, server, ["-f", path], 2, what="lasting", make=lambda server: None, longer=LONGER)
     finally:
-        cases.psql(server, "DROP TABLE IF EXISTS visitor, stored, journal")
+        cases.psql(server, "DROP TABLE IF EXISTS visitor, stored, journal, outbox, claim")
