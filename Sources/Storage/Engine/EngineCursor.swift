@@ -125,6 +125,11 @@ extension EngineSource {
     }
   }
 
+  mutating func passDeletions(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> Int {
+    guard case .memtable(let cursor) = self else { return 0 }
+    return unsafe cursor.passDeletions(before: limit, at: snapshot)
+  }
+
   mutating func collectBackward(
     into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
   ) throws(StorageError) -> Bool {

@@ -62,6 +62,11 @@ package protocol InternalCursor {
   mutating func collectBackward(
     into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
   ) throws(StorageError) -> Bool
+  /// Goes on to the last of the next keys that come cheaply and before `limit`, as long as a deletion decides each in
+  /// `snapshot`, and stands on that deletion.
+  ///
+  /// - Returns: by how many keys it has moved.
+  mutating func passDeletions(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> Int
   /// `collect` of the current entry alone.
   func lookAtOne(into batch: RowBatch, at snapshot: Version) -> Bool
 }
@@ -82,6 +87,8 @@ extension InternalCursor {
   ) throws(StorageError) -> Bool {
     false
   }
+
+  package mutating func passDeletions(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> Int { 0 }
 
   @inline(__always)
   package func lookAtOne(into batch: RowBatch, at snapshot: Version) -> Bool {

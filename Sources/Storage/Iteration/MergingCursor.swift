@@ -266,6 +266,20 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
     return hasMoved
   }
 
+  /// See `InternalCursor.passDeletions`. The cursor runs forward already.
+  package func passDeletions(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> Int {
+    if count == 1 { return unsafe sources[0].passDeletions(before: limit, at: snapshot) }
+    let source = unsafe heap[0].source
+    guard keepsWinning(source) else { return 0 }
+    var end = unsafe limit
+    if unsafe heapCount > 1, unsafe limit.map({ unsafe compareKeys(secondKey, $0) < 0 }) ?? true {
+      unsafe end = secondKey
+    }
+    let passed = unsafe sources[source].passDeletions(before: end, at: snapshot)
+    if passed > 0 { replaceTop() }
+    return passed
+  }
+
   /// A run costs a search for its end: where sources take turns there is none.
   @inline(__always)
   private func keepsWinning(_ source: Int) -> Bool {

@@ -263,6 +263,8 @@ package final class VisibleCursor<Base: InternalCursor> {
         end = nil
         break
       }
+      // One by one until it has asked for a gap.
+      let more = !isNewer && passed >= gaps.patience ? unsafe base.passDeletions(before: upper?.bytes, at: snapshot) : 0
       unsafe lastKey.assign(base.key)
       unsafe isSought = isNewer
       try passHidden()
@@ -273,10 +275,11 @@ package final class VisibleCursor<Base: InternalCursor> {
         unsafe try base.seek(lastKey.bytes, snapshot)
         continue
       }
-      passLitter()
+      // Four of those take as long as a step.
+      for _ in 0...more / 4 { passLitter() }
       try base.leaveKey()
       try passOlderVersions()
-      passed += 1
+      passed += 1 + more
       guard passed == gaps.patience, let known = unsafe gaps.end(from: start.bytes, .forward, at: snapshot),
         unsafe known.withUnsafeBytes({ unsafe compareKeys($0, lastKey.bytes) > 0 })
       else { continue }

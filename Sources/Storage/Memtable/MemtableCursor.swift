@@ -195,6 +195,21 @@ package final class MemtableCursor: InternalCursor {
     }
   }
 
+  package func passDeletions(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> Int {
+    let (start, base) = unsafe (index, tree.base)
+    let last = unsafe MemtableRecord(base, records[count &- 1])
+    let limit = unsafe limit.flatMap { unsafe compareKeys(last.key, $0) < 0 ? nil : $0 }
+    while unsafe index &+ 1 < count {
+      guard let next = unsafe MemtableRecord(base, records[index &+ 1]).newest(atMost: snapshot, base),
+        unsafe next.kind != .put
+      else { break }
+      if let limit = unsafe limit, unsafe compareKeys(next.key, limit) >= 0 { break }
+      unsafe index &+= 1
+      unsafe current = unsafe next
+    }
+    return unsafe index &- start
+  }
+
   package func collectBackward(
     into batch: RowBatch, most: Int, behind floor: UnsafeRawBufferPointer, at snapshot: Version
   ) -> Bool {

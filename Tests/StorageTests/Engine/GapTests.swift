@@ -43,6 +43,32 @@ import Testing
     #expect(most < 10)
   }
 
+  /// They are passed many at a time: none may take along a row of the same memtable, of a table, or of an older snapshot.
+  @Test(arguments: UInt64(1)...4)
+  func longRunsOfDeletionsEndAtEveryRow(seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    let options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
+    let engine = try EngineDriver(seed: seed, spread: 1, options: options).engine
+    var model = VersionedModel()
+    func key() -> [UInt8] { Self.key(random.below(600), .forward) }
+    func commit(_ version: UInt64, _ writes: Set<[UInt8]>, _ write: ([UInt8]) -> VersionedModel.Write) throws {
+      model.apply(writes.map(write), Version(version))
+      try engine.apply(version, version, [writes.map(write)])
+      engine.publish(Version(version))
+    }
+    try commit(1, Set((0..<30).map { _ in key() })) { .put($0, [1]) }
+    if seed > 1 { try engine.flush() }
+    for version in UInt64(2)...7 {
+      let isPut = version % 2 == 1
+      try commit(version, Set((0..<(isPut ? 8 : 500)).map { _ in key() })) { isPut ? .put($0, [2]) : .delete($0) }
+    }
+    for _ in 0..<300 {
+      let (range, snapshot) = (KeyRange(lower: key(), upper: key()), Version(UInt64(1 + random.below(7))))
+      try #require(
+        try engine.entries(range, at: snapshot) == model.scan(range, at: snapshot), "\(range) at \(snapshot)")
+    }
+  }
+
   @Test(arguments: 1...6 as ClosedRange<UInt64>, directions)
   func everySnapshotShowsWhatItHas(_ seed: UInt64, _ direction: Direction) throws {
     let writer = try Writer(seed: seed)

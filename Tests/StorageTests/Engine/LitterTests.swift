@@ -106,7 +106,7 @@ import Testing
     try engine.apply(2, 2, [jobs.map { .put($0, [1]) }, jobs.map { .delete($0) }])
     engine.publish(Version(3))
     let queue = KeyRange(prefix: Self.key(5000) + [1])
-    for round in UInt8(0)..<30 {
+    for round in UInt8(0)..<100 {
       // A new beginning each time, so that no gap is known.
       let range = KeyRange(lower: queue.lower + [0, 0, round], upper: jobs[299] + [round])
       #expect(try engine.entries(range, at: Version(3), direction).isEmpty)
