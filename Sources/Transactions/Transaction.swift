@@ -474,7 +474,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
 
   /// Whether `key` is in this transaction's snapshot what it was in the (not newer) snapshot `version`, and the transaction
   /// itself has not written it. Counts as reading the key. May say false for a key that is unchanged; what `get` returned
-  /// stays valid.
+  /// stays valid. Somebody holds `version`, or the key is never deleted: a deletion that was collected has left no trace.
   package func isUnchanged(
     _ key: UnsafeRawBufferPointer, since version: Version
   ) throws(TransactionError) -> Bool {

@@ -304,7 +304,9 @@ import Transactions
   }
 
   /// `isUnchanged` never says that a key is what it was when a commit in between wrote it, and says so where none did.
-  @Test func unchangedKeysAreKnown() throws {
+  /// Its callers ask for a version that is kept (`AS OF`), or for a key that is never deleted (the catalog's version).
+  @Test(arguments: [true, false])
+  func unchangedKeysAreKnown(isKept: Bool) throws {
     var random = SeededRandomness(seed: 9)
     let database = try TestDatabase(memtableSizeBytes: 4096)
     let keys = (0..<6).map { [UInt8(2), UInt8($0)] }
@@ -312,13 +314,15 @@ import Transactions
     for round in 0..<300 {
       let writer = try database.begin()
       let index = random.below(keys.count)
-      if random.oneIn(3) {
+      if isKept, random.oneIn(3) {
         try writer.deleteRange(keys[index], keys[index] + [0])
       } else {
         try writer.put(keys[index], [UInt8](repeating: UInt8(truncatingIfNeeded: round), count: 50))
       }
       lastWrite[index] = try #require(try writer.commit())
+      if isKept { database.engine.garbageFloor = Version(max(lastWrite[index].rawValue, 20) - 20) }
       if random.oneIn(10) { try database.engine.flush() }
+      if random.oneIn(30) { try database.engine.compact() }
       let reader = try database.begin(random.oneIn(2) ? .repeatableRead : .serializable)
       let snapshot = try reader.snapshot
       for (index, key) in keys.enumerated() {
