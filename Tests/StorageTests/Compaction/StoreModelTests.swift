@@ -133,6 +133,25 @@ import Testing
     #expect(harness.store.current.levels.joined().count <= 4)
   }
 
+  @Test func aSmallTableStaysBetweenTwoLargeOnesThatDo() throws {
+    var random = SeededRandomness(seed: 1)
+    var options = TableStoreOptions()
+    (options.table.tableSizeBytes, options.compaction.level0Sublevels) = (64 << 10, 1)
+    var harness = try StoreHarness(SimulatedDisk(seed: 1), options)
+    func flush(_ numbers: some Sequence<Int>) throws -> [UInt64] {
+      harness.write(numbers.map { .put(Array("k\(10_000 + $0)".utf8), (0..<60).map { _ in UInt8(random.below(256)) }) })
+      try harness.flush()
+      harness.horizon.value = Version(harness.version)
+      while try harness.store.compactOnce() {}
+      return harness.store.current.levels.joined().map(\.metadata.number)
+    }
+    // They overlap nothing, so each is moved down as it is.
+    let before = try [0..<5, 100..<500, 600..<605, 700..<1100, 1200..<1205].map(flush).last ?? []
+    try #require(before.count == 5)
+    let after = try flush([0, 1200])
+    #expect(after.count == 5 && after[1...3] == before[1...3] && after[0] != before[0])
+  }
+
   /// Above the last level and with nothing below it, it is merged in its place until it is gone.
   @Test func aRangeDeletionGoesThatEndsWhereATableBegins() throws {
     var random = SeededRandomness(seed: 1)

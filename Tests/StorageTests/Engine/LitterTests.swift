@@ -142,6 +142,18 @@ import Testing
     #expect(engine.statistics.tablesPerLevel == before && engine.flushedPosition.version == Version(3))
   }
 
+  /// No older table has the key, and yet the flush writes a put of it.
+  @Test func aDeletionStaysOverWhatItsGroupTakesIn() throws {
+    let engine = try engine(evenKeys: 100)
+    let (prefix, key) = ([StagedWrite.space] + [UInt8](repeating: 0, count: 7) + [2], Self.key(31))
+    try engine.apply(2, 2, [[.put(prefix + key, [StagedWrite.head(WriteBatch.Kind.put.rawValue, strength: 4), 1])]])
+    engine.publish(Version(2))
+    try engine.apply(3, 3, [[.takeStaged(prefix, [.put(key, [1])])], [.delete(key)]])
+    engine.publish(Version(4))
+    try engine.flush()
+    #expect(try engine.entries(KeyRange(key: key), at: Version(4)).isEmpty)
+  }
+
   @Test func oneOlderVersionOfEachRowStays() throws {
     let engine = try engine(keeping: 1)
     try engine.apply(3, 3, [(0..<1000).map { .put(Self.key($0), [2]) }])
