@@ -200,17 +200,21 @@ extension WireBuffer {
     reserve(20)
     if value < 0 { append(UInt8(ascii: "-")) }
     var rest = value.magnitude
-    var digits = 1
-    var scale = rest
-    while scale >= 10 {
-      scale /= 10
-      digits &+= 1
-    }
+    // It has at most 19.
+    var (digits, bound): (Int, UInt64) = (1, 10)
+    while rest >= bound { (digits, bound) = (digits &+ 1, bound &* 10) }
     let base = unsafe memory.unsafelyUnwrapped
-    for place in stride(from: end &+ digits &- 1, through: end, by: -1) {
-      unsafe base.storeBytes(
-        of: UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10), toByteOffset: place, as: UInt8.self)
-      rest /= 10
+    var place = end &+ digits
+    // Two at a time, since each division waits for the one before.
+    while place &- end >= 2 {
+      let pair = rest % 100
+      rest /= 100
+      place &-= 2
+      let word = UInt16(truncatingIfNeeded: pair / 10 | (pair % 10) << 8 | 0x3030)
+      unsafe base.storeBytes(of: word.littleEndian, toByteOffset: place, as: UInt16.self)
+    }
+    if place > end {
+      unsafe base.storeBytes(of: UInt8(truncatingIfNeeded: rest | 0x30), toByteOffset: end, as: UInt8.self)
     }
     end &+= digits
   }

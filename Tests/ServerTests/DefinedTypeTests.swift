@@ -51,6 +51,16 @@ import Wire
     #expect(try client.query("COMMIT; SELECT m FROM t").contains("row ok"))
   }
 
+  @Test func eachResultHasTheLabelsOfItsTime() throws {
+    let client = try TestServer().client()
+    _ = try client.query("CREATE TYPE mood AS ENUM ('sad', 'happy'); CREATE TYPE size AS ENUM ('s', 'm')")
+    _ = try client.query("CREATE TABLE t (m mood, s size); INSERT INTO t VALUES ('sad', 's'), ('happy', 's')")
+    let lines = try client.query(
+      "BEGIN; TABLE t; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'; TABLE t; ROLLBACK; TABLE t")
+    #expect(
+      lines.filter { $0.hasPrefix("row ") } == ["sad", "blue", "sad"].flatMap { ["row \($0)|s", "row happy|s"] })
+  }
+
   /// A domain is told as its base type, as PostgreSQL does; its constraints hold for parameters.
   @Test func domainsAreToldAsTheirBaseTypes() throws {
     let client = try TestServer().client()

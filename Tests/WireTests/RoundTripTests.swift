@@ -204,7 +204,8 @@ import Wire
   }
 
   @Test func theLeastAndTheLargestIntegers() {
-    for number in [Int64.min, -10, -9, -1, 0, 1, 9, 10, 99, 100, Int64.max] {
+    let ofEachLength = sequence(first: Int64.max / 7) { $0 > 9 ? $0 / 10 : nil }
+    for number in [Int64.min, -10, -9, -1, 0, 1, 9, 10, 99, 100, Int64.max] + ofEachLength {
       var buffer = WireBuffer()
       buffer.append(decimal: number)
       #expect(String(decoding: buffer.array, as: UTF8.self) == "\(number)")

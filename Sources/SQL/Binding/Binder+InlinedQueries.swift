@@ -115,7 +115,7 @@ extension TypedExpression {
     case .constant, .parameter, .column, .row, .field, .array, .coalesce, .cast(_, .relabel): break
     case .call(let function, _): guard case .arithmetic? = function.intrinsic else { return false }
     case .cast(let inner, .function(let function)):
-      guard function.routine == 0, [inner.type.id, type.id].allSatisfy({ $0.info.category == .numeric }) else {
+      guard function.routine == 0, [inner.type.id, type.id].allSatisfy({ $0.category == .numeric }) else {
         return false
       }
     default: return false

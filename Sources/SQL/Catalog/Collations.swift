@@ -5,7 +5,7 @@ internal import Values
 
 extension SQLType {
   /// Whether its values, or those in its arrays, are text.
-  var isCollatable: Bool { (element ?? id).info.category == .string }
+  var isCollatable: Bool { (element ?? id).category == .string }
 }
 
 extension SystemCatalog {

@@ -405,7 +405,7 @@ final class AggregateSource: EvaluatingSource {
       for index in plainKeys.indices { keyValues[index] = frame[plainKeys[index]] }
       return
     }
-    for index in keys.indices { keyValues[index] = unsafe try keys[index].value(frame, &context) }
+    unsafe try keys.evaluate(frame, &context, into: keyValues)
   }
 
   // MARK: Running

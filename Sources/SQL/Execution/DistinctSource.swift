@@ -66,7 +66,7 @@ final class DistinctSource: EvaluatingSource {
 
   private func isNew() throws(SQLError) -> Bool {
     if let run { return unsafe try run.begins(frame, &context) }
-    for index in keys.indices { values[index] = unsafe try keys[index].value(frame, &context) }
+    unsafe try keys.evaluate(frame, &context, into: values)
     guard let spill else {
       let (_, isNew) = seen.insert(values)
       if isNew, seen.store.isCheckDue, seen.isOverLimit, level < PartitionedRows.mostLevels {

@@ -36,6 +36,14 @@ extension CompiledExpression {
   }
 }
 
+extension [CompiledExpression] {
+  /// Their values over the frame, each at its place. A loop in the caller would count its properties for each of them.
+  @inline(never)
+  func evaluate(_ frame: Frame, _ context: inout EvaluationContext, into values: ValueBuffer) throws(SQLError) {
+    for place in indices { values[place] = try self[place].value(frame, &context) }
+  }
+}
+
 /// A fixed number of values side by side, owned.
 @safe
 final class ValueBuffer {

@@ -63,7 +63,7 @@ extension ModificationRunner {
   func merge(_ clauses: MergeClauses) throws(SQLError) -> Bool {
     if !state.frame[planned.bound.keySlot].isNull, let isDone = try mergeMatched(clauses) { return isDone }
     guard case .insert(let values)? = try clause(of: clauses, isMatched: false) else { return false }
-    for place in values.indices { new[place] = unsafe try values[place].value(state.frame, &evaluator.context) }
+    unsafe try values.evaluate(state.frame, &evaluator.context, into: new)
     guard try insertNew() else { return false }
     if isPart { _ = claim(writer.lastKey) }
     return true

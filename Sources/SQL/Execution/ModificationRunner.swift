@@ -369,9 +369,7 @@ final class ModificationRunner {
     guard !returning.isEmpty else { return }
     let number = unsafe Int64(UInt32(truncatingIfNeeded: state.transaction.id) | 1)
     state.frame[planned.bound.removerSlot] = Value(unsafe hasRemoved ? number : 0)
-    for index in returning.indices {
-      output[index] = unsafe try returning[index].value(state.frame, &evaluator.context)
-    }
+    unsafe try returning.evaluate(state.frame, &evaluator.context, into: output)
     try unsafe row(output.buffer)
   }
 
@@ -429,7 +427,7 @@ final class ModificationRunner {
   // MARK: Insert
 
   private func insert() throws(SQLError) -> Bool {
-    for place in values.indices { new[place] = unsafe try values[place].value(state.frame, &evaluator.context) }
+    unsafe try values.evaluate(state.frame, &evaluator.context, into: new)
     if planned.bound.isTriggered { return try changeInstead(.insert, old: nil, new: new) }
     guard let conflict else {
       guard try insertNew() else { return false }

@@ -57,7 +57,7 @@ final class SetOperationSource: EvaluatingSource {
     while try left.next() {
       arena.reset()
       try tick()
-      for index in leftColumns.indices { values[index] = unsafe try leftColumns[index].value(frame, &context) }
+      unsafe try leftColumns.evaluate(frame, &context, into: values)
       try addLeft(values)
     }
     left.close()
@@ -65,7 +65,7 @@ final class SetOperationSource: EvaluatingSource {
     while try right.next() {
       arena.reset()
       try tick()
-      for index in rightColumns.indices { values[index] = unsafe try rightColumns[index].value(frame, &context) }
+      unsafe try rightColumns.evaluate(frame, &context, into: values)
       try addRight(values)
     }
     right.close()

@@ -177,7 +177,7 @@ final class RecursiveSource: EvaluatingSource {
       let columns = isStepping ? stepColumns : initialColumns
       while try source.next() {
         arena.reset()
-        for index in columns.indices { values[index] = unsafe try columns[index].value(frame, &context) }
+        unsafe try columns.evaluate(frame, &context, into: values)
         if let seen, try !seen.insert(values) { continue }
         unsafe try round.add(values.buffer)
         for index in node.slots.indices { frame[node.slots[index]] = values[index] }

@@ -30,7 +30,7 @@ extension SystemCatalog {
           oid(table.id), text("\(key.strategy)".first.map(String.init)), int(key.parts.count),
           oid(map.fallback.map { map.partitions[$0] }), try vector(key.parts.map { $0.column ?? 0 }, .int2),
           try vector(key.parts.map { _ in 1978 }, .oid),
-          try vector(key.parts.map { $0.type.info.category == .string ? 100 : 0 }, .oid),
+          try vector(key.parts.map { $0.type.category == .string ? 100 : 0 }, .oid),
           expressions.isEmpty ? .null : text(expressions.joined(separator: ", ")),
         ])
       }

@@ -22,14 +22,12 @@ struct RowShape {
 
   /// Reads a stored row into the including table's columns, which begin at `base`.
   func load(_ row: Bytes, into frame: Frame, at base: FrameSlot, width: Int) throws(SQLError) {
-    let view = try RowView(row, layout: table.layout)
-    guard let places else {
-      for place in 0..<width { frame[base + place] = try view.value(place, table.layout) }
-      return
-    }
+    let layout = table.layout
+    guard let places else { return unsafe try layout.decode(row, into: frame.base + base, count: width) }
+    let view = try RowView(row, layout: layout)
     for place in 0..<width {
       frame[base + place] =
-        try places[place].map { (own) throws(SQLError) in try view.value(own, table.layout) } ?? .null
+        try places[place].map { (own) throws(SQLError) in try view.value(own, layout) } ?? .null
     }
   }
 }
@@ -81,9 +79,8 @@ final class WrittenTable {
 
   /// Reads a stored row into `row`.
   func load(_ bytes: Bytes, into row: ValueBuffer) throws(SQLError) {
-    let view = try RowView(bytes, layout: writer.layout)
     let stored = storedOld(row)
-    for place in 0..<stored.count { stored[place] = try view.value(place, writer.layout) }
+    unsafe try writer.layout.decode(bytes, into: stored.base, count: stored.count)
     show(stored, in: row)
   }
 

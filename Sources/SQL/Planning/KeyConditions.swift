@@ -173,7 +173,7 @@ enum KeyConditions {
       case .call(let function, let operands) where operands.count == 2 && operands.contains(where: \.isRange):
         for (symbol, subject, value) in [("@>", operands[0], operands[1]), ("<@", operands[1], operands[0])]
         where subject.isRange && isSubject(subject) && isValue(value) {
-          let isElement = value.type.id.info.category != .range
+          let isElement = value.type.id.category != .range
           guard function.symbol == (isElement ? symbol : "&&"), isElement || value.type.id == subject.type.id else {
             continue
           }
@@ -314,5 +314,5 @@ extension TypedExpression {
     return Bytes.with(bytes) { try? ArrayView($0).count }
   }
 
-  fileprivate var isRange: Bool { type.id.info.category == .range }
+  fileprivate var isRange: Bool { type.id.category == .range }
 }

@@ -88,7 +88,7 @@ extension Activation {
     for (index, piece) in subscripts.enumerated() {
       let (place, placeType) = try self.value(piece)
       areNumbers.append(isJSON && (placeType.id == .int2 || placeType.id == .int4))
-      guard !isJSON || areNumbers[index] || placeType.id == .unknown || placeType.id.info.category == .string else {
+      guard !isJSON || areNumbers[index] || placeType.id == .unknown || placeType.id.category == .string else {
         throw SQLError(
           .datatypeMismatch, "subscript type \(placeType.description) is not supported",
           hint: "jsonb subscript must be coercible to either integer or text.")

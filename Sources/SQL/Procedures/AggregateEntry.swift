@@ -69,7 +69,7 @@ enum AggregateEntry {
     let specialise: @Sendable ([SQLType]) throws(SQLError) -> AggregateFunction = { (given) throws(SQLError) in
       var element: TypeID?
       for (type, actual) in zip(types, given) where type.isPolymorphic {
-        element = [.anyarray, .anycompatiblearray].contains(type) ? actual.id.info.element : actual.id
+        element = [.anyarray, .anycompatiblearray].contains(type) ? actual.id.element : actual.id
       }
       let state = concrete(body.state, element)
       let arguments = zip(types, given).map { $0.isPolymorphic ? SQLType($1.id) : SQLType($0) }

@@ -154,7 +154,7 @@ private struct BinaryCopyReader: ~Copyable {
   }
 }
 
-/// Rows in binary, collected into pieces of about 64 KiB.
+/// Rows in binary form, for COPY TO.
 private final class BinaryCopyWriter {
   private let types: [TypeID]
   private var buffer = ByteBuffer(capacity: 70 << 10)
@@ -175,10 +175,9 @@ private final class BinaryCopyWriter {
         buffer.append(big: -1 as Int32)
         continue
       }
-      buffer.append(big: 0 as Int32)
-      let start = buffer.count
-      try TypeCodec.encodeBinary(value, types[index], into: &buffer)
-      buffer.patch(big: Int32(truncatingIfNeeded: buffer.count - start), at: start - 4)
+      try buffer.appendSized { (buffer) throws(SQLError) in
+        try TypeCodec.encodeBinary(value, types[index], into: &buffer)
+      }
     }
     rowCount += 1
     // A message for each row, as PostgreSQL sends it: readers of COPY rely on that.

@@ -328,12 +328,17 @@ struct CopyReader: ~Copyable {
     fields.removeAll()
     spans.removeAll(keepingCapacity: true)
     let special = options.format == .csv ? options.quote : UInt8(ascii: "\\")
-    if find(special, from: start, to: end) == nil {
-      splitPlainly(start, end)
-    } else if options.format == .csv {
-      try splitCSV(start, end)
-    } else {
-      try splitText(start, end)
+    // A second reference, so that the reader may change while the bytes are lent.
+    let input = input
+    try Bytes.with(input) { (bytes) throws(SQLError) in
+      let row = bytes[start..<end]
+      if row.firstIndex(of: special) == nil {
+        splitPlainly(row)
+      } else if options.format == .csv {
+        try splitCSV(row)
+      } else {
+        splitText(row)
+      }
     }
   }
 
@@ -347,11 +352,8 @@ struct CopyReader: ~Copyable {
   }
 
   /// A row without quotes or backslashes: its bytes as they are, cut at the delimiters.
-  private mutating func splitPlainly(_ start: Int, _ end: Int) {
-    unsafe input.withUnsafeBytes { bytes in
-      unsafe fields.append(Bytes(UnsafeRawBufferPointer(rebasing: bytes[start..<end])))
-    }
-    let row = fields.bytes
+  private mutating func splitPlainly(_ row: Bytes) {
+    fields.append(row)
     var begin = 0
     while true {
       let stop = row.firstIndex(of: options.delimiter, from: begin) ?? row.count
@@ -362,100 +364,85 @@ struct CopyReader: ~Copyable {
     }
   }
 
-  private mutating func splitText(_ start: Int, _ end: Int) throws(SQLError) {
-    var position = start
-    var fieldStart = start
-    var begin = 0
-    let delimiter = options.delimiter
+  private mutating func splitText(_ row: Bytes) {
+    let (delimiter, backslash) = (options.delimiter, UInt8(ascii: "\\"))
+    var (position, start, begin) = (0, 0, 0)
     while true {
-      if position == end || input[position] == delimiter {
-        let raw = input[fieldStart..<position]
-        let isNull = raw.count == options.null.count && raw.elementsEqual(options.null)
-        if isNull { fields.truncate(to: begin) }
-        endField(begin, isNull: isNull)
-        if position == end { return }
-        position += 1
-        fieldStart = position
-        begin = fields.count
+      let byte = fields.appendPlain(row, from: &position, before: delimiter, backslash)
+      if let byte, byte != delimiter {
+        fields.append(byte == backslash && position < row.count ? CopyReader.unescaped(row, &position) : byte)
         continue
       }
-      let byte = input[position]
-      position += 1
-      guard byte == UInt8(ascii: "\\"), position < end else {
-        fields.append(byte)
-        continue
-      }
-      let escaped = input[position]
-      position += 1
-      switch escaped {
-      case UInt8(ascii: "b"): fields.append(8 as UInt8)
-      case UInt8(ascii: "f"): fields.append(12 as UInt8)
-      case UInt8(ascii: "n"): fields.append(10 as UInt8)
-      case UInt8(ascii: "r"): fields.append(13 as UInt8)
-      case UInt8(ascii: "t"): fields.append(9 as UInt8)
-      case UInt8(ascii: "v"): fields.append(11 as UInt8)
-      case UInt8(ascii: "x"):
-        var value: UInt8?
-        var digits = 0
-        while digits < 2, position < end, let digit = Character(UnicodeScalar(input[position])).hexDigitValue {
-          value = (value ?? 0) &* 16 &+ UInt8(digit)
-          position += 1
-          digits += 1
-        }
-        fields.append(value ?? escaped)
-      case UInt8(ascii: "0")...UInt8(ascii: "7"):
-        var value = escaped - UInt8(ascii: "0")
-        var digits = 1
-        while digits < 3, position < end, (UInt8(ascii: "0")...UInt8(ascii: "7")).contains(input[position]) {
-          value = value &* 8 &+ (input[position] - UInt8(ascii: "0"))
-          position += 1
-          digits += 1
-        }
-        fields.append(value)
-      default: fields.append(escaped)
-      }
+      let isNull = isNull(row[start..<position - 1])
+      if isNull { fields.truncate(to: begin) }
+      endField(begin, isNull: isNull)
+      if byte == nil { return }
+      (start, begin) = (position, fields.count)
     }
   }
 
-  private mutating func splitCSV(_ start: Int, _ end: Int) throws(SQLError) {
-    var position = start
-    let delimiter = options.delimiter
-    let quote = options.quote
-    let escape = options.escape
-    while true {
-      let begin = fields.count
-      var wasQuoted = false
-      while position < end, input[position] != delimiter {
-        let byte = input[position]
+  /// The byte that stands behind a backslash from `position` on.
+  private static func unescaped(_ row: Bytes, _ position: inout Int) -> UInt8 {
+    let escaped = row[position]
+    position += 1
+    switch escaped {
+    case UInt8(ascii: "b"): return 8
+    case UInt8(ascii: "f"): return 12
+    case UInt8(ascii: "n"): return 10
+    case UInt8(ascii: "r"): return 13
+    case UInt8(ascii: "t"): return 9
+    case UInt8(ascii: "v"): return 11
+    case UInt8(ascii: "x"):
+      var value: UInt8?
+      let end = min(row.count, position + 2)
+      while position < end, let digit = TextScan.hexValue(row[position]) {
+        value = (value ?? 0) &* 16 &+ digit
         position += 1
-        guard byte == quote else {
-          fields.append(byte)
-          continue
-        }
-        wasQuoted = true
-        var closed = false
-        while position < end {
-          let inner = input[position]
-          position += 1
-          if inner == escape, position < end, input[position] == quote || input[position] == escape {
-            fields.append(input[position])
-            position += 1
-          } else if inner == quote {
-            closed = true
-            break
-          } else {
-            fields.append(inner)
-          }
-        }
-        guard closed else {
-          throw SQLError(.badCopyFormat, "unterminated CSV quoted field", detail: "COPY, line \(line)")
-        }
+      }
+      return value ?? escaped
+    case UInt8(ascii: "0")...UInt8(ascii: "7"):
+      var value = escaped - UInt8(ascii: "0")
+      let end = min(row.count, position + 2)
+      while position < end, row[position] &- UInt8(ascii: "0") < 8 {
+        value = value &* 8 &+ (row[position] - UInt8(ascii: "0"))
+        position += 1
+      }
+      return value
+    default: return escaped
+    }
+  }
+
+  private mutating func splitCSV(_ row: Bytes) throws(SQLError) {
+    let (delimiter, quote) = (options.delimiter, options.quote)
+    var (position, begin, wasQuoted) = (0, 0, false)
+    while true {
+      let byte = fields.appendPlain(row, from: &position, before: delimiter, quote)
+      if let byte, byte != delimiter {
+        if byte == quote { try takeQuoted(row, &position) } else { fields.append(byte) }
+        wasQuoted = wasQuoted || byte == quote
+        continue
       }
       let isNull = !wasQuoted && isNull(fields.bytes[begin..<fields.count])
       if isNull { fields.truncate(to: begin) }
       endField(begin, isNull: isNull)
-      if position >= end { return }
-      position += 1
+      if byte == nil { return }
+      (begin, wasQuoted) = (fields.count, false)
     }
+  }
+
+  /// From behind a quote to behind the one that closes it.
+  private mutating func takeQuoted(_ row: Bytes, _ position: inout Int) throws(SQLError) {
+    let (quote, escape) = (options.quote, options.escape)
+    while let byte = fields.appendPlain(row, from: &position, before: quote, escape) {
+      if byte == escape, position < row.count, row[position] == quote || row[position] == escape {
+        fields.append(row[position])
+        position += 1
+      } else if byte == quote {
+        return
+      } else {
+        fields.append(byte)
+      }
+    }
+    throw SQLError(.badCopyFormat, "unterminated CSV quoted field", detail: "COPY, line \(line)")
   }
 }

@@ -285,7 +285,7 @@ final class BulkInsert {
 
   /// Gives column `index` its binary form.
   func setBinary(_ index: Int, _ bytes: Bytes) throws(SQLError) {
-    let column = columns[index]
+    let column = targets[index]
     let base: Value
     do throws(SQLError) {
       base = try TypeCodec.decodeBinary(bytes, column.type.id, evaluator.arena)
@@ -349,103 +349,5 @@ final class BulkInsert {
     members?.finish()
     if !pending.isEmpty { try session.check(pending, transaction) }
     return count
-  }
-}
-
-/// Rows as text or CSV, collected into pieces of about 64 KiB.
-final class CopyWriter {
-  private let options: CopyOptions
-  private let columns: [ColumnDescription]
-  private let format: TextFormat
-  private var buffer = ByteBuffer(capacity: 70 << 10)
-  private let arena = Arena(initialBytes: 1024)
-  private let forced: [Bool]
-
-  init(_ options: CopyOptions, _ columns: [ColumnDescription], _ format: TextFormat) {
-    self.options = options
-    self.columns = columns
-    self.format = format
-    forced = columns.map { options.forcesAllQuotes || options.forceQuote.contains($0.name) }
-  }
-
-  func header(_ sink: any ResultSink) throws(SQLError) {
-    for (index, column) in columns.enumerated() {
-      if index > 0 { buffer.append(options.delimiter) }
-      put(arena.copy(column.name), forced: false)
-    }
-    try endLine(sink)
-  }
-
-  func row(_ values: UnsafeBufferPointer<Value>, _ sink: any ResultSink) throws(SQLError) {
-    arena.reset()
-    for index in columns.indices {
-      if index > 0 { buffer.append(options.delimiter) }
-      let value = unsafe values[index]
-      if value.isNull {
-        buffer.append(options.null)
-      } else {
-        put(try TypeCodec.text(value, columns[index].type.id, arena, format), forced: forced[index])
-      }
-    }
-    try endLine(sink)
-  }
-
-  private func endLine(_ sink: any ResultSink) throws(SQLError) {
-    buffer.append(UInt8(ascii: "\n"))
-    // A message for each row, as PostgreSQL sends it: readers of COPY rely on that.
-    try flush(sink)
-  }
-
-  func flush(_ sink: any ResultSink) throws(SQLError) {
-    guard buffer.count > 0 else { return }
-    if let encoding = options.encoding {
-      let encoded = try encoding.encoded(buffer.bytes)
-      try Bytes.with(encoded) { (bytes) throws(SQLError) in unsafe try sink.copyData(bytes.buffer) }
-    } else {
-      unsafe try sink.copyData(buffer.bytes.buffer)
-    }
-    buffer.removeAll()
-  }
-
-  private func put(_ text: Bytes, forced: Bool) {
-    if options.format == .csv {
-      var needsQuotes = forced || (text.count == options.null.count && text.array == options.null)
-      if !needsQuotes {
-        for byte in text
-        where byte == options.delimiter || byte == options.quote || byte == UInt8(ascii: "\n")
-          || byte == UInt8(ascii: "\r")
-        {
-          needsQuotes = true
-          break
-        }
-      }
-      if text.count == 2, text[0] == UInt8(ascii: "\\"), text[1] == UInt8(ascii: ".") { needsQuotes = true }
-      guard needsQuotes else {
-        buffer.append(text)
-        return
-      }
-      buffer.append(options.quote)
-      for byte in text {
-        if byte == options.quote || byte == options.escape { buffer.append(options.escape) }
-        buffer.append(byte)
-      }
-      buffer.append(options.quote)
-      return
-    }
-    for byte in text {
-      switch byte {
-      case 8: buffer.append("\\b" as StaticString)
-      case 9: buffer.append("\\t" as StaticString)
-      case 10: buffer.append("\\n" as StaticString)
-      case 11: buffer.append("\\v" as StaticString)
-      case 12: buffer.append("\\f" as StaticString)
-      case 13: buffer.append("\\r" as StaticString)
-      case UInt8(ascii: "\\"): buffer.append("\\\\" as StaticString)
-      case options.delimiter:
-        buffer.append(UInt8(ascii: "\\"))
-        buffer.append(byte)
-      default: buffer.append(byte)
-      }
-    }
   }
 }

@@ -52,12 +52,13 @@ package final class SQLSession {
       rowChanges: [ObjectID: Int]
     )] = []
   /// What this transaction has defined; see SQLSession+Definitions.swift.
-  @safe @exclusivity(unchecked) var ownDefinitions: OwnDefinitions?
+  @safe @exclusivity(unchecked) var ownDefinitions: OwnDefinitions? { didSet { knownTypes?.forget() } }
   /// The committed catalog over which the open definition was begun.
   @safe @exclusivity(unchecked) var definitionStart: CatalogSnapshot?
   /// Temporary tables and their like: see TemporaryObjects.swift.
   @safe @exclusivity(unchecked) var temporary: TemporaryObjects? {
     didSet {
+      knownTypes?.forget()
       guard hasTemporary != (temporary != nil) else { return }
       hasTemporary.toggle()
       cachedGeneration = .max
@@ -71,7 +72,9 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var touchedStorages: Set<ObjectID> = []
   @safe @exclusivity(unchecked) var seenCatalog: SeenCatalog?
   /// The catalog that was read last, and the newest snapshot that is known to show it.
-  @safe @exclusivity(unchecked) var catalogAtSnapshot: (version: Version, catalog: CatalogSnapshot)?
+  @safe @exclusivity(unchecked) var catalogAtSnapshot: (version: Version, catalog: CatalogSnapshot)? {
+    didSet { knownTypes?.forget() }
+  }
   @safe @exclusivity(unchecked) var transactionStart: Int64 = 0
   @safe @exclusivity(unchecked) var statementStart: Int64 = 0
   var cachedFormat = TextFormat()

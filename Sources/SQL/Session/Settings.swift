@@ -475,9 +475,10 @@ struct Settings: Sendable {
     return a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
   }
 
-  /// False of what applications set for themselves.
+  /// False of what applications set for themselves, and of what many set with each request.
   private static func mayBeFrequent(_ name: String) -> Bool {
-    !name.utf8.contains(UInt8(ascii: ".")) || name.hasPrefix("synod.")
+    if name.utf8.contains(UInt8(ascii: ".")) { return name.hasPrefix("synod.") }
+    return name != "is_superuser" && name != "application_name" && name != "timezone"
   }
 
   mutating func set(_ name: String, _ value: String) { store(Self.folded(name), value) }

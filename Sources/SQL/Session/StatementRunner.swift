@@ -178,7 +178,7 @@ final class StatementRunner {
       return true
     }
     evaluator.arena.reset()
-    for index in outputs.indices { output[index] = unsafe try outputs[index].value(state.frame, &evaluator.context) }
+    unsafe try outputs.evaluate(state.frame, &evaluator.context, into: output)
     return true
   }
 

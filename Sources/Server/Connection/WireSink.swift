@@ -24,8 +24,7 @@ final class WireSink: ResultSink {
   private var shapeCharacters: (any CharacterSet)?
   /// What was described last.
   private var described: (columns: [ColumnDescription], formats: [Bool], fields: [FieldDescription]) = ([], [], [])
-  private var scratch = ByteBuffer(capacity: 128)
-  private var textFormat = TextFormat()
+  private var writer = ValueWriter()
   private var isCopy = false
   private var isBinaryCopy = false
   /// What a COPY takes in the client's encoding.
@@ -41,7 +40,7 @@ final class WireSink: ResultSink {
   }
 
   func columns(_ columns: [ColumnDescription]) throws(SQLError) {
-    textFormat = connection.session.textFormat
+    writer.format = connection.session.textFormat
     if describes { connection.wire.output.rowDescription(fields(columns, formats)) }
     // The next run of a prepared statement has the shape of the last.
     let characters = connection.wire.characters
@@ -104,13 +103,10 @@ final class WireSink: ResultSink {
       case .binary32: output.value(binary: Int32(truncatingIfNeeded: value.int))
       case .binary64: output.value(binary: value.int)
       case .textOther, .binaryOther, .translated:
-        do throws(SQLError) { try format(value, index) } catch {
+        do throws(SQLError) { try write(value, index, to: &output) } catch {
           output.cancel(row)
           throw error
         }
-        let mark = output.beginValue()
-        unsafe output.append(scratch.bytes.buffer)
-        output.endValue(mark)
       }
     }
     do throws(WireError) { try output.endRow(row) } catch {
@@ -119,14 +115,16 @@ final class WireSink: ResultSink {
     return output.count
   }
 
-  private func format(_ value: Value, _ index: Int) throws(SQLError) {
-    scratch.removeAll()
-    if encodings[index] == .binaryOther { return try TypeCodec.encodeBinary(value, types[index], into: &scratch) }
-    try TypeCodec.format(value, types[index], into: &scratch, textFormat)
-    guard encodings[index] == .translated else { return }
-    let encoded = try unsafe translated(scratch.bytes.buffer)
-    scratch.removeAll()
-    scratch.append(encoded)
+  private func write(_ value: Value, _ index: Int, to output: inout WireBuffer) throws(SQLError) {
+    let (encoding, type) = (encodings[index], types[index])
+    let bytes = try encoding == .binaryOther ? writer.binary(value, type) : writer.text(value, type)
+    let mark = output.beginValue()
+    if encoding == .translated {
+      output.append(unsafe try translated(bytes.buffer))
+    } else {
+      unsafe output.append(bytes.buffer)
+    }
+    output.endValue(mark)
   }
 
   /// Text in the client's character set, which it has.

@@ -23,8 +23,10 @@ extension FunctionRegistry {
         (a, c) throws(SQLError) in
         if a[0].isNull || a[1].isNull { return .null }
         let view = try ArrayView(a[0].bytes)
+        let items = try view.values
         var parts: [Bytes] = []
-        for item in try view.values {
+        parts.reserveCapacity(2 * items.count)
+        for item in items {
           if item.isNull, !hasNull || a[2].isNull { continue }
           if !parts.isEmpty { parts.append(a[1].bytes) }
           parts.append(item.isNull ? a[2].bytes : try TypeCodec.text(item, view.element, c.arena, c.format))

@@ -96,10 +96,10 @@ enum BinaryFunctions {
   static func hexText(_ bytes: Bytes, _ arena: Arena) throws(SQLError) -> Value {
     var buffer = ByteBuffer(capacity: bytes.count * 2)
     var meter = StopMeter()
-    let digits = Bytes("0123456789abcdef")
-    for byte in bytes {
-      try meter.spend()
-      buffer.append(little: UInt16(digits[Int(byte >> 4)]) | UInt16(digits[Int(byte & 15)]) << 8)
+    for start in stride(from: 0, to: bytes.count, by: 4096) {
+      let part = bytes.dropFirst(start).prefix(4096)
+      try meter.spend(part.count)
+      TypeCodec.writeHex(part, into: &buffer)
     }
     return Value(buffer.copied(into: arena))
   }
@@ -112,6 +112,7 @@ enum BinaryFunctions {
   }
 
   static let alphabet = [UInt8]("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
+  private static let digitOfLetter: [UInt8?] = (0...255).map { alphabet.firstIndex(of: $0).map(UInt8.init) }
 
   static func unrecognized(_ format: String) -> SQLError {
     SQLError(.invalidParameterValue, "unrecognized encoding: \"\(format)\"")
@@ -184,7 +185,7 @@ enum BinaryFunctions {
           padding += 1
           continue
         }
-        guard let digit = alphabet.firstIndex(of: byte), padding == 0 else {
+        guard let digit = digitOfLetter[Int(byte)], padding == 0 else {
           throw SQLError(
             .invalidParameterValue,
             "invalid symbol \"\(String(UnicodeScalar(byte)))\" found while decoding base64 sequence")

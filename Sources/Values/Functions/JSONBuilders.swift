@@ -41,7 +41,7 @@ extension FunctionRegistry {
         guard !key.isNull else {
           throw SQLError(.invalidParameterValue, "argument \(index + 1): key must not be null")
         }
-        guard keyType == .text || keyType.info.element == nil, keyType != .record, keyType != .json, keyType != .jsonb
+        guard keyType == .text || keyType.element == nil, keyType != .record, keyType != .json, keyType != .jsonb
         else {
           throw SQLError(.invalidParameterValue, "key value must be scalar, not array, composite, or json")
         }
@@ -170,7 +170,7 @@ extension JSONFunctions {
     case .date, .timestamp, .timestamptz: try write(moment: value, type, format, into: &buffer)
     case _ where type.isRecord: try write(record: value.bytes, type, ",", format, into: &buffer)
     default:
-      guard let element = type.info.element else {
+      guard let element = type.element else {
         try write(string: value, type, format, into: &buffer)
         return
       }
@@ -183,17 +183,24 @@ extension JSONFunctions {
     string value: Value, _ type: TypeID, _ format: TextFormat, into buffer: inout ByteBuffer
   ) throws(SQLError) {
     if type == .text { return JSONText.writeString(value.bytes, into: &buffer) }
-    var text = ByteBuffer(capacity: 64)
-    try TypeCodec.format(value, type, into: &text, format)
-    JSONText.writeString(text.bytes, into: &buffer)
+    let start = buffer.count
+    buffer.append(0x22 as UInt8)
+    try TypeCodec.format(value, type, into: &buffer, format)
+    if JSONText.plainEnd(buffer.bytes, start + 1) == buffer.count { return buffer.append(0x22 as UInt8) }
+    let text = buffer.bytes.dropFirst(start + 1).array
+    buffer.truncate(to: start)
+    Bytes.with(text) { JSONText.writeString($0, into: &buffer) }
   }
 
   /// ISO 8601, whatever DateStyle says: with a T before the time, and the minutes of the zone.
   private static func write(
     moment value: Value, _ type: TypeID, _ format: TextFormat, into buffer: inout ByteBuffer
   ) throws(SQLError) {
-    var format = format
-    format.dateStyle = .iso
+    guard format.dateStyle == .iso else {
+      var format = format
+      format.dateStyle = .iso
+      return try write(moment: value, type, format, into: &buffer)
+    }
     buffer.append(0x22 as UInt8)
     let start = buffer.count
     try TypeCodec.format(value, type, into: &buffer, format)

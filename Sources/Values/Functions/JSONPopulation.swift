@@ -149,7 +149,7 @@ package struct JSONPopulation: Sendable {
         let row = try base.flatMap { (base) throws(SQLError) in try base.isNull ? nil : RecordView(base.bytes) }
         return try TypeCodec.makeRecord(try members(raw, columns, row, format, arena), columns.types, arena)
       }
-      if let element = type.id.info.element {
+      if let element = type.id.element {
         guard raw[0] == UInt8(ascii: "[") else {
           throw SQLError(
             .invalidText, "expected JSON array",

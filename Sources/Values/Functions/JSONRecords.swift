@@ -22,12 +22,13 @@ package enum JSONRecords {
     return ScalarFunction("row_to_json", types, returns: .json, .stable, strict: false) { (a, c) throws(SQLError) in
       if isMissable, (0..<a.count).allSatisfy({ a[$0].isNull }) { return .null }
       var buffer = ByteBuffer()
+      let format = c.format
       buffer.append(UInt8(ascii: "{"))
       for index in keys.indices {
         if index > 0 { buffer.append(UInt8(ascii: ",")) }
         buffer.append(keys[index])
         buffer.append(UInt8(ascii: ":"))
-        try JSONFunctions.write(a[index], types[index], c.format, into: &buffer)
+        try JSONFunctions.write(a[index], types[index], format, into: &buffer)
       }
       buffer.append(UInt8(ascii: "}"))
       return Value(buffer.copied(into: c.arena))
@@ -40,7 +41,7 @@ package enum JSONRecords {
   /// json_agg and jsonb_agg.
   static func list(_ source: TypeID, isBinary: Bool, areRows: Bool = false) -> AggregateFunction {
     // What has parts begins a line in json.
-    let hasParts = !isBinary && (areRows || source.info.element != nil || source.isRecord)
+    let hasParts = !isBinary && (areRows || source.element != nil || source.isRecord)
     return AggregateFunction.typed(
       isBinary ? "jsonb_agg" : "json_agg", [source], isBinary ? .jsonb : .json, strict: false, start: GrowingBytes(),
       { (s, a, c) throws(SQLError) in

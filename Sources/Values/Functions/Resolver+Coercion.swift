@@ -8,26 +8,26 @@ extension Resolver {
     if source == target || source == .unknown { return true }
     switch target {
     case .any, .anyelement, .anycompatible: return true
-    case .anynonarray, .anycompatiblenonarray: return source.info.element == nil
-    case .anyarray, .anycompatiblearray: return source.info.element != nil
+    case .anynonarray, .anycompatiblenonarray: return source.element == nil
+    case .anyarray, .anycompatiblearray: return source.element != nil
     case .anyenum: return source.isEnumeration
     case .anyrange, .anycompatiblerange: return RangeType.of(source)?.id == source
     case .anymultirange, .anycompatiblemultirange: return RangeType.of(source)?.multirange == source
     default: break
     }
     if let cast = registry.cast(from: source, to: target) { return cast.context <= context }
-    if let from = source.info.element, let to = target.info.element {
+    if let from = source.element, let to = target.element {
       // An array does not become one of the catalog's vectors unasked: they are ordered in another way.
       let isVector = target == .oidvector || target == .int2vector
       return isVector && context != .explicit ? false : canCoerce(from, to: to, context)
     }
-    if source == .record, target.info.category == .string { return context >= .assignment }
+    if source == .record, target.category == .string { return context >= .assignment }
     // Which rows fit is found when they are coerced.
     if source.isRecord, target.isRecord { return source == .record || target == .record }
     if source.info.isPseudo || target.info.isPseudo { return false }
     // Through text: to a string by assignment, from a string only explicitly.
-    if target.info.category == .string, target != .name { return context >= .assignment }
-    if source.info.category == .string || target == .name { return context == .explicit }
+    if target.category == .string, target != .name { return context >= .assignment }
+    if source.category == .string || target == .name { return context == .explicit }
     return false
   }
 
@@ -146,7 +146,7 @@ extension Resolver {
   func method(from source: TypeID, to target: TypeID) -> TypedExpression.CastMethod? {
     if source == target || source.isComposite && target == .record { return .relabel }
     if let cast = registry.cast(from: source, to: target) { return cast.method }
-    if let from = source.info.element, let to = target.info.element {
+    if let from = source.element, let to = target.element {
       guard let inner = method(from: from, to: to) else { return nil }
       return .elements(inner, from: from, to: to)
     }
@@ -217,7 +217,7 @@ extension Resolver {
         chosen = type.id
         continue
       }
-      if chosen.info.category != type.id.info.category {
+      if chosen.category != type.id.category {
         throw SQLError(
           .datatypeMismatch,
           "\(construct) types \(SQLType(chosen).description) and \(SQLType(type.id).description) cannot be matched",

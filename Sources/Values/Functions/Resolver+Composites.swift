@@ -49,7 +49,7 @@ extension Resolver {
   }
 
   private func makeFieldCheck(_ type: TypeID, _ known: inout [TypeID: ScalarFunction?]) -> ScalarFunction? {
-    if let element = type.info.element {
+    if let element = type.element {
       return fieldCheck(element, &known).map { check in
         ScalarFunction("check_fields", [type], returns: type, .stable) { (a, c) throws(SQLError) in
           for item in try ArrayView(a[0].bytes).values { try check.check(item, &c) }

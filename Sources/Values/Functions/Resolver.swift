@@ -247,7 +247,7 @@ package final class Resolver {
     if let exact = registry.exactOperator(name, l, r) { return exact }
     // NULL || array and '{3}' || array join two arrays: PostgreSQL's last rule, which says that both are of one type.
     if name == "||", let known = left, (known.id == .unknown) != (right.id == .unknown),
-      (known.id == .unknown ? right : known).id.info.element != nil,
+      (known.id == .unknown ? right : known).id.element != nil,
       let both = registry.exactOperator(name, .anycompatiblearray, .anycompatiblearray)
     {
       return both
@@ -307,12 +307,12 @@ package final class Resolver {
       zip(candidates[index].types, base).reduce(0) { $0 + ($1.1 != .unknown && $1.0 == $1.1 ? 1 : 0) }
     }
     if left.count == 1 { return .one(left[0]) }
-    let categories = base.map(\.info.category)
+    let categories = base.map(\.category)
     keepBest { index in
       zip(zip(candidates[index].types, base), categories).reduce(0) { sum, item in
         let ((declared, given), category) = item
         guard given != .unknown else { return sum }
-        let isPreferred = declared.info.isPreferred && declared.info.category == category
+        let isPreferred = declared.info.isPreferred && declared.category == category
         return sum + (declared == given || isPreferred ? 1 : 0)
       }
     }
@@ -328,7 +328,7 @@ package final class Resolver {
     var chosenCategory: [TypeCategory?] = Array(repeating: nil, count: actual.count)
     var resolved = true
     for position in unknowns {
-      let offered = Set(left.map { candidates[$0].types[position].info.category })
+      let offered = Set(left.map { candidates[$0].types[position].category })
       if offered.contains(.string) {
         chosenCategory[position] = .string
       } else if offered.count == 1 {
@@ -339,7 +339,7 @@ package final class Resolver {
     }
     if resolved {
       var kept = left.filter { index in
-        unknowns.allSatisfy { candidates[index].types[$0].info.category == chosenCategory[$0] }
+        unknowns.allSatisfy { candidates[index].types[$0].category == chosenCategory[$0] }
       }
       for position in unknowns {
         let preferred = kept.filter { candidates[$0].types[position].info.isPreferred }

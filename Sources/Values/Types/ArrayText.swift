@@ -140,7 +140,26 @@ enum ArrayText {
       }
     }
 
+    /// Takes an element that has no escapes, and no blanks unless it is quoted; nil for all others, and for NULL.
+    private mutating func plainItem() -> Bytes? {
+      if current == 0x22 {
+        let (start, end) = (at + 1, TextScan.plainEnd(text, at + 1, before: 0x22, 0x5c))
+        guard end < text.count, text[end] == 0x22 else { return nil }
+        at = end + 1
+        return text[start..<end]
+      }
+      var end = at
+      while end < text.count, !ArrayText.needsQuotes(text[end], delimiter) { end &+= 1 }
+      let item = text[at..<end]
+      guard end > at, end < text.count, text[end] == delimiter || text[end] == 0x7d, !ArrayText.isNull(item) else {
+        return nil
+      }
+      at = end
+      return item
+    }
+
     mutating func item() throws(SQLError) {
+      if let item = plainItem() { return values.append(try TypeCodec.parse(item, element, arena, format)) }
       var buffer = ByteBuffer(capacity: 32)
       if current == UInt8(ascii: "\"") {
         at += 1
@@ -157,7 +176,7 @@ enum ArrayText {
           }
         }
       } else {
-        var kept = 0
+        var (kept, isEscaped) = (0, false)
         while let byte = current, byte != delimiter, byte != UInt8(ascii: "}"), byte != UInt8(ascii: "{") {
           at += 1
           if byte == UInt8(ascii: "\"") { throw malformed(text, "Unexpected array element.") }
@@ -165,7 +184,7 @@ enum ArrayText {
             guard let escaped = current else { throw malformed(text, "Unexpected end of input.") }
             at += 1
             buffer.append(escaped)
-            kept = buffer.count
+            (kept, isEscaped) = (buffer.count, true)
           } else {
             buffer.append(byte)
             if !TextScan.isSpace(byte) { kept = buffer.count }
@@ -175,7 +194,7 @@ enum ArrayText {
         if kept == 0 {
           throw malformed(text, "Unexpected \"\(current.map { String(UnicodeScalar($0)) } ?? "}")\" character.")
         }
-        if kept == 4, TextScan.lower(buffer[0]) == UInt8(ascii: "n"), buffer.string.lowercased() == "null" {
+        if !isEscaped, ArrayText.isNull(buffer.bytes) {
           values.append(.null)
           return
         }
@@ -217,31 +236,20 @@ enum ArrayText {
         buffer.append("NULL" as StaticString)
         continue
       }
-      var item = ByteBuffer(capacity: 32)
-      try TypeCodec.format(value, view.element, into: &item, format)
-      appendQuoted(item.bytes, view.element.delimiter, &buffer)
+      let start = buffer.count
+      try TypeCodec.format(value, view.element, into: &buffer, format)
+      let (text, delimiter) = (buffer.bytes.dropFirst(start), view.element.delimiter)
+      if text.isEmpty || isNull(text) || text.contains(where: { needsQuotes($0, delimiter) }) {
+        buffer.quote(from: start, escape: 0x5c)
+      }
     }
     buffer.append(UInt8(ascii: "}"))
   }
 
-  private static func appendQuoted(_ text: Bytes, _ delimiter: UInt8, _ buffer: inout ByteBuffer) {
-    var needsQuotes =
-      text.isEmpty || (text.count == 4 && text[0] | 0x20 == UInt8(ascii: "n") && text.string.lowercased() == "null")
-    for byte in text {
-      switch byte {
-      case 0x22, 0x5c, 0x7b, 0x7d, delimiter: needsQuotes = true
-      default: if TextScan.isSpace(byte) { needsQuotes = true }
-      }
-    }
-    guard needsQuotes else {
-      buffer.append(text)
-      return
-    }
-    buffer.append(0x22 as UInt8)
-    for byte in text {
-      if byte == 0x22 || byte == 0x5c { buffer.append(0x5c as UInt8) }
-      buffer.append(byte)
-    }
-    buffer.append(0x22 as UInt8)
+  private static func isNull(_ text: Bytes) -> Bool { text.count == 4 && TextScan.abbreviates(text, "null") }
+
+  @inline(__always)
+  private static func needsQuotes(_ byte: UInt8, _ delimiter: UInt8) -> Bool {
+    byte == 0x22 || byte == 0x5c || byte == 0x7b || byte == 0x7d || byte == delimiter || TextScan.isSpace(byte)
   }
 }

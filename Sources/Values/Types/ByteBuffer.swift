@@ -1,3 +1,5 @@
+package import Syntax
+
 // A growable, reusable run of bytes: rows, keys and text output are built in one of these and taken as `Bytes`.
 
 /// Bytes under construction. `removeAll` keeps the memory, so that a loop over rows allocates once.
@@ -86,31 +88,6 @@
     unsafe (base + count).initializeMemory(as: UInt8.self, repeating: byte, count: n)
     count &+= n
   }
-  package mutating func append(decimal value: Int64) {
-    if value < 0 { append(UInt8(ascii: "-")) }
-    append(decimal: value.magnitude)
-  }
-  package mutating func append(decimal value: UInt64, minimumDigits: Int = 1) {
-    var digits = 1
-    var bound: UInt64 = 10
-    while digits < 20, value >= bound {
-      digits += 1
-      if digits == 20 { break }
-      bound *= 10
-    }
-    let width = Swift.max(digits, minimumDigits)
-    reserve(width)
-    var rest = value
-    var at = count + width - 1
-    while at >= count {
-      let quotient = rest / 10
-      unsafe base.storeBytes(
-        of: 48 &+ UInt8(truncatingIfNeeded: rest &- quotient &* 10), toByteOffset: at, as: UInt8.self)
-      rest = quotient
-      at -= 1
-    }
-    count += width
-  }
 
   @inlinable package subscript(_ index: Int) -> UInt8 {
     get {
@@ -131,6 +108,17 @@
   @inlinable package mutating func patch<T: FixedWidthInteger & BitwiseCopyable>(big value: T, at offset: Int) {
     precondition(offset >= 0 && offset + MemoryLayout<T>.size <= count)
     unsafe base.storeBytes(of: value.bigEndian, toByteOffset: offset, as: T.self)
+  }
+  /// What `write` appends, behind its length as a big-endian Int32.
+  @inline(__always)
+  package mutating func appendSized(_ write: (inout ByteBuffer) throws(SQLError) -> Void) throws(SQLError) {
+    let start = count
+    append(big: Int32(0))
+    try write(&self)
+    guard let size = Int32(exactly: count - start - 4) else {
+      throw SQLError(.outOfMemory, "a part of a value is too long for its binary form")
+    }
+    patch(big: size, at: start)
   }
   /// Inverts every bit from `offset` on: a descending key is the complement of the ascending one.
   package mutating func complement(from offset: Int) {

@@ -31,7 +31,7 @@ extension TypeID {
   /// Whether values are read and written with the help of the catalog.
   package var needsCatalog: Bool { isDefined || isOfRows || isOfDefinedRanges }
   /// How values lie; found without the catalog.
-  var storage: StorageClass { needsCatalog ? .variable : TypeTable.storage(of: self) }
+  var storage: StorageClass { TypeTable.storage(of: self) }
 }
 
 extension SQLType {

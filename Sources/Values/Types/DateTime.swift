@@ -19,10 +19,7 @@ package enum DateTime {
   /// `YYYY-MM-DD`, and with a time `YYYY-MM-DD HH:MM[:SS[.ffffff]][Z|+HH[:MM]]`, in exactly this form: what programs send.
   /// Nil for everything else, which the general reader takes.
   private static func plain(_ text: Bytes, withTime: Bool) -> (day: Int64, time: Int64, offset: Int?)? {
-    func two(_ at: Int) -> Int? {
-      let (a, b) = (text[at] &- 48, text[at + 1] &- 48)
-      return a < 10 && b < 10 ? Int(a) * 10 + Int(b) : nil
-    }
+    func two(_ at: Int) -> Int? { twoDigits(text, at) }
     guard text.count == 10 || (withTime && text.count >= 16 && text.count <= 32), text[4] == 45, text[7] == 45,
       let century = two(0), let years = two(2), let month = two(5), let day = two(8), month >= 1, month <= 12, day >= 1
     else { return nil }
@@ -30,12 +27,26 @@ package enum DateTime {
     guard year > 0, day <= Calendar.daysInMonth(year, month) else { return nil }
     let days = Int64(Calendar.days(CivilDate(year: year, month: month, day: day)))
     if text.count == 10 { return (days, 0, nil) }
-    let hasSeconds = text.count >= 19 && text[16] == 58
-    guard text[10] == 32 || text[10] == 84, text[13] == 58, let hour = two(11), let minute = two(14),
-      let second = hasSeconds ? two(17) : 0, hour < 24, minute < 60, second < 60
+    guard text[10] == 32 || text[10] == 84, let (time, at) = plainTime(text, 11) else { return nil }
+    if at == text.count { return (days, time, nil) }
+    if at + 1 == text.count, text[at] == UInt8(ascii: "Z") { return (days, time, 0) }
+    guard text[at] == 43 || text[at] == 45, text.count == at + 3 || (text.count == at + 6 && text[at + 3] == 58),
+      let hours = two(at + 1), hours <= 15, let minutes = text.count == at + 3 ? 0 : two(at + 4), minutes < 60
+    else { return nil }
+    let offset = hours * 3600 + minutes * 60
+    return (days, time, text[at] == 45 ? -offset : offset)
+  }
+
+  /// `HH:MM[:SS[.ffffff]]` from `start` on, and where it ends.
+  @inline(__always)
+  private static func plainTime(_ text: Bytes, _ start: Int) -> (time: Int64, end: Int)? {
+    let hasSeconds = text.count >= start + 8 && text[start + 5] == 58
+    guard text.count >= start + 5, text[start + 2] == 58, let hour = twoDigits(text, start),
+      let minute = twoDigits(text, start + 3), let second = hasSeconds ? twoDigits(text, start + 6) : 0,
+      hour < 24, minute < 60, second < 60
     else { return nil }
     var micros = 0
-    var at = hasSeconds ? 19 : 16
+    var at = start + (hasSeconds ? 8 : 5)
     if hasSeconds, at < text.count, text[at] == 46 {
       at += 1
       var unit = 100_000
@@ -44,16 +55,15 @@ package enum DateTime {
         unit /= 10
         at += 1
       }
-      guard at > 20 else { return nil }
+      guard at > start + 9 else { return nil }
     }
-    let time = Int64(hour * 3600 + minute * 60 + second) * 1_000_000 + Int64(micros)
-    if at == text.count { return (days, time, nil) }
-    if at + 1 == text.count, text[at] == UInt8(ascii: "Z") { return (days, time, 0) }
-    guard text[at] == 43 || text[at] == 45, text.count == at + 3 || (text.count == at + 6 && text[at + 3] == 58),
-      let hours = two(at + 1), hours <= 15, let minutes = text.count == at + 3 ? 0 : two(at + 4), minutes < 60
-    else { return nil }
-    let offset = hours * 3600 + minutes * 60
-    return (days, time, text[at] == 45 ? -offset : offset)
+    return (Int64(hour * 3600 + minute * 60 + second) * 1_000_000 + Int64(micros), at)
+  }
+
+  @inline(__always)
+  private static func twoDigits(_ text: Bytes, _ at: Int) -> Int? {
+    let (a, b) = (text[at] &- 48, text[at + 1] &- 48)
+    return a < 10 && b < 10 ? Int(a) * 10 + Int(b) : nil
   }
 
   static func parseDate(_ text: Bytes, _ format: TextFormat) throws(SQLError) -> Int64 {
@@ -74,6 +84,7 @@ package enum DateTime {
   }
 
   static func parseTime(_ text: Bytes, _ format: TextFormat) throws(SQLError) -> Int64 {
+    if let (time, end) = plainTime(text, 0), end == text.count { return time }
     var parser = DateTimeParser(text, "time", .time, format)
     let fields = try parser.parse()
     if fields.special == .now { return Calendar.split(local(format.now, format.timeZone)).time }
@@ -185,12 +196,12 @@ package enum DateTime {
     buffer.truncate(to: end)
   }
 
-  static func writeTimestamp(_ timestamp: Int64, zone: TimeZone?, _ format: TextFormat, into buffer: inout ByteBuffer) {
+  static func writeTimestamp(_ timestamp: Int64, withZone: Bool, _ format: TextFormat, into buffer: inout ByteBuffer) {
     if timestamp == infinity || timestamp == negativeInfinity {
       buffer.append(timestamp == infinity ? "infinity" as StaticString : "-infinity" as StaticString)
       return
     }
-    let offset = zone?.offset(at: timestamp) ?? 0
+    let offset = withZone ? format.timeZone.offset(at: timestamp) : 0
     let (day, time) = Calendar.split(timestamp &+ Int64(offset) &* 1_000_000)
     let date = Calendar.date(day)
     if format.dateStyle == .postgres {
@@ -200,12 +211,12 @@ package enum DateTime {
       buffer.append(UInt8(ascii: " "))
       writeTime(time, into: &buffer)
     }
-    if let zone {
+    if withZone {
       if format.dateStyle == .iso {
         writeOffset(offset, into: &buffer)
       } else {
         buffer.append(UInt8(ascii: " "))
-        buffer.append(String(zone.abbreviation(at: timestamp).prefix(10)))
+        buffer.append(String(format.timeZone.abbreviation(at: timestamp).prefix(10)))
       }
     }
     if date.year <= 0 { buffer.append(" BC" as StaticString) }

@@ -72,7 +72,7 @@ extension TypeInfo {
   static func domain(_ id: TypeID, _ name: String, over base: TypeID) -> TypeInfo {
     TypeInfo(
       id: id, name: name, displayName: SQLWriter.quoted(name),
-      array: base.info.array == nil ? nil : TypeID(id.rawValue | 1), element: nil, category: base.info.category,
+      array: base.info.array == nil ? nil : TypeID(id.rawValue | 1), element: nil, category: base.category,
       isPreferred: false, length: base.info.length, storage: base.info.storage)
   }
   static func domainArray(_ id: TypeID, _ name: String) -> TypeInfo {
@@ -194,14 +194,19 @@ package enum EnumRank {
 
 /// The types that the applications of one database have defined, as one version of its catalog has them.
 package final class DefinedTypes: Sendable {
-  package struct Entry: Sendable {
+  /// An object, since it is looked up for values: a copy would count each of its parts.
+  package final class Entry: Sendable {
     package let schema: String
     package let info: TypeInfo
     /// What the name means: a domain with what lies beneath it.
     package let type: SQLType
     package let labels: EnumType?
     /// The fields of a composite type, and of the elements of an array of one.
-    package var attributes: [Attribute]?
+    package let attributes: [Attribute]?
+
+    init(schema: String, info: TypeInfo, type: SQLType, labels: EnumType?, attributes: [Attribute]? = nil) {
+      (self.schema, self.info, self.type, self.labels, self.attributes) = (schema, info, type, labels, attributes)
+    }
   }
   package enum Definition: Equatable, Sendable {
     case enumeration([EnumLabel])
@@ -330,7 +335,25 @@ package final class DefinedTypes: Sendable {
 
   /// Runs `body`, which finds types here.
   @inlinable @inline(__always)
-  package func lent<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R { try TypeScope.key.holding(self, body) }
+  package func lent<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
+    forget()
+    return try TypeScope.key.holding(self, body)
+  }
+
+  /// The enums whose values were read or written last: to ask the catalog takes several times as long as that.
+  private var recent: [(type: TypeID, labels: EnumType)] = []
+  private static let mostRecent = 16
+
+  /// To be called where `types` may answer otherwise than before, within one `lent`.
+  @usableFromInline package func forget() { if !recent.isEmpty { recent.removeAll(keepingCapacity: true) } }
+
+  /// They may lack a label that another session has added just now.
+  private func recentLabels(_ type: TypeID) -> EnumType? {
+    for place in recent.indices where recent[place].type == type { return recent[place].labels }
+    guard let labels = types()[type]?.labels else { return nil }
+    if recent.count < TypeScope.mostRecent { recent.append((type, labels)) }
+    return labels
+  }
 
   static func entry(_ id: TypeID) -> DefinedTypes.Entry? { current?.types()[id] }
   /// The domain with this number.
@@ -360,7 +383,9 @@ package final class DefinedTypes: Sendable {
   ///
   /// - Throws: invalid_text_representation (22P02).
   static func parse(_ text: Bytes, _ type: TypeID, _ arena: Arena) throws(SQLError) -> Value {
-    if let rank = entry(type)?.labels?.rank(named: text) { return Value(arena.copy(rank)) }
+    if let rank = current?.recentLabels(type)?.rank(named: text) ?? entry(type)?.labels?.rank(named: text) {
+      return Value(arena.copy(rank))
+    }
     if let renew = current?.renew {
       renew()
       if let rank = entry(type)?.labels?.rank(named: text) { return Value(arena.copy(rank)) }
@@ -369,7 +394,8 @@ package final class DefinedTypes: Sendable {
   }
 
   static func write(_ value: Value, _ type: TypeID, into buffer: inout ByteBuffer) throws(SQLError) {
-    guard let name = entry(type)?.labels?.name(of: value.bytes) else {
+    guard let name = current?.recentLabels(type)?.name(of: value.bytes) ?? entry(type)?.labels?.name(of: value.bytes)
+    else {
       throw SQLError(.internalError, "a value of enum \(displayName(type)) has no label in this version of the catalog")
     }
     buffer.append(name)

@@ -8,17 +8,17 @@ enum FloatText {
   static func write(_ value: Double, _ extraDigits: Int, into buffer: inout ByteBuffer) {
     if writeSpecial(value, into: &buffer) { return }
     if extraDigits > 0 {
-      writeShortest(value.description, into: &buffer, switchExponent: 15)
+      writeShortest(value, into: &buffer, switchExponent: 15)
     } else {
-      writePrintf(value, digits: max(1, 15 + extraDigits), into: &buffer)
+      buffer.append(printed(value, digits: max(1, 15 + extraDigits)))
     }
   }
   static func write(_ value: Float, _ extraDigits: Int, into buffer: inout ByteBuffer) {
     if writeSpecial(Double(value), into: &buffer) { return }
     if extraDigits > 0 {
-      writeShortest(value.description, into: &buffer, switchExponent: 6)
+      writeShortest(value, into: &buffer, switchExponent: 6)
     } else {
-      writePrintf(Double(value), digits: max(1, 6 + extraDigits), into: &buffer)
+      buffer.append(printed(Double(value), digits: max(1, 6 + extraDigits)))
     }
   }
 
@@ -33,52 +33,40 @@ enum FloatText {
     return true
   }
 
-  /// From Swift's shortest digits (`1e-07`, `123456.0`, `5e+20`) to PostgreSQL's layout: an exponent below -4 or from
-  /// `switchExponent` on.
-  private static func writeShortest(_ text: String, into buffer: inout ByteBuffer, switchExponent: Int) {
-    // At most 17 digits and the zeros of `description`; written behind the buffer's end first, then moved into place.
-    let scratch = buffer.count
-    var point: Int? = nil
-    var exponent = 0
-    var isNegative = false
-    var inExponent = false
-    var exponentIsNegative = false
-    for byte in text.utf8 {
-      if inExponent {
-        if byte == 45 { exponentIsNegative = true } else if byte != 43 { exponent = exponent * 10 + Int(byte - 48) }
-      } else if byte == UInt8(ascii: ".") {
-        point = buffer.count - scratch
-      } else if byte | 0x20 == UInt8(ascii: "e") {
-        inExponent = true
-      } else if byte == 45 {
-        isNegative = true
-      } else {
-        buffer.append(byte)
+  /// PostgreSQL's layout has an exponent below -4, and from `switchExponent` on.
+  @inline(__always)
+  private static func writeShortest<F: BinaryFloatingPoint & LosslessStringConvertible>(
+    _ value: F, into buffer: inout ByteBuffer, switchExponent: Int
+  ) {
+    let (text, start) = (value.description, buffer.count)
+    if Double(abs(value)) >= 1e-4, abs(value) < F(Numeric.powers64[switchExponent]) {
+      // Here Swift's layout differs only in the `.0` of a whole number.
+      buffer.append(text)
+      if buffer.bytes.firstIndex(of: UInt8(ascii: "e"), from: start) == nil {
+        if buffer[buffer.count - 1] == 48, buffer[buffer.count - 2] == 46 { buffer.truncate(to: buffer.count - 2) }
+        return
+      }
+      buffer.truncate(to: start)
+    }
+    var digits = FloatDigits(text)
+    // Those read back only because halves are rounded to even. PostgreSQL does not count on that, and takes more.
+    if digits.areHalfWay(from: value) {
+      for count in digits.count + 1...max(digits.count + 1, 17) {
+        let longer = printed(Double(value), digits: count)
+        digits = FloatDigits(longer)
+        if !digits.areHalfWay(from: value), F(longer) == value { break }
       }
     }
-    if exponentIsNegative { exponent = -exponent }
-    let digitCount = buffer.count - scratch
-    var decimal = (point ?? digitCount) + exponent  // value = 0.digits · 10^decimal
-    var start = 0
-    while start < digitCount - 1, buffer[scratch + start] == 48 {
-      start += 1
-      decimal -= 1
-    }
-    var end = digitCount
-    while end > start + 1, buffer[scratch + end - 1] == 48 { end -= 1 }
-    // The digits as a number: 17 decimal digits fit a word.
-    var digits: UInt64 = 0
-    for index in start..<min(end, start + 19) { digits = digits &* 10 &+ UInt64(buffer[scratch + index] &- 48) }
-    let count = min(end, start + 19) - start
-    buffer.truncate(to: scratch)
-    if isNegative { buffer.append(UInt8(ascii: "-")) }
-    if digits == 0 {
-      buffer.append(UInt8(ascii: "0"))
-      return
-    }
+    if value.sign == .minus { buffer.append(UInt8(ascii: "-")) }
+    write(digits, into: &buffer, switchExponent: switchExponent)
+  }
+
+  private static func write(_ number: FloatDigits, into buffer: inout ByteBuffer, switchExponent: Int) {
+    let (digits, count, decimal) = (number.digits, number.count, number.point)
+    guard digits != 0 else { return buffer.append(UInt8(ascii: "0")) }
     let scientific = decimal - 1
     if scientific < -4 || scientific >= switchExponent {
-      let divisor = powersOfTen[count - 1]
+      let divisor = Numeric.powers64[count - 1].magnitude
       buffer.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: digits / divisor))
       if count > 1 {
         buffer.append(UInt8(ascii: "."))
@@ -95,7 +83,7 @@ enum FloatText {
       buffer.append(decimal: digits)
       buffer.append(repeating: 48, count: decimal - count)
     } else {
-      let divisor = powersOfTen[count - decimal]
+      let divisor = Numeric.powers64[count - decimal].magnitude
       buffer.append(decimal: digits / divisor)
       buffer.append(UInt8(ascii: "."))
       buffer.append(decimal: digits % divisor, minimumDigits: count - decimal)
@@ -113,26 +101,61 @@ enum FloatText {
     return rest > half || (rest == half && whole & 1 == 1) ? whole + 1 : whole
   }
 
-  private static let powersOfTen: [UInt64] = {
-    var powers: [UInt64] = [1]
-    for _ in 1...19 { powers.append(powers[powers.count - 1] * 10) }
-    return powers
-  }()
-
-  private static func writePrintf(_ value: Double, digits: Int, into buffer: inout ByteBuffer) {
-    var text = [UInt8](repeating: 0, count: 64)
-    let length = unsafe text.withUnsafeMutableBytes { raw in
+  private static func printed(_ value: Double, digits: Int) -> String {
+    unsafe String(unsafeUninitializedCapacity: 64) { text in
       unsafe withVaList([Int32(digits), value]) { list in
-        unsafe vsnprintf(raw.baseAddress!.assumingMemoryBound(to: CChar.self), 64, "%.*g", list)
+        unsafe Int(
+          vsnprintf(UnsafeMutableRawPointer(text.baseAddress)?.assumingMemoryBound(to: CChar.self), 64, "%.*g", list))
       }
     }
-    for byte in text.prefix(Int(length)) { buffer.append(byte) }
+  }
+}
+
+/// A magnitude as 0.`digits` · 10^`point`, without zeros at either end of them.
+private struct FloatDigits {
+  var digits: UInt64 = 0
+  var count = 0
+  var point = 0
+
+  /// Of what Swift or printf write: `1e-07`, `-123456.0`, `5e+20`. They have 18 digits at most.
+  init(_ text: String) {
+    var (exponent, sign) = (0, 1)
+    var (isFraction, isExponent) = (false, false)
+    for byte in text.utf8 {
+      if isExponent {
+        if byte == 45 { sign = -1 } else if byte != 43 { exponent = exponent * 10 + Int(byte - 48) }
+      } else if !TextScan.isDigit(byte) {
+        (isFraction, isExponent) = (byte == UInt8(ascii: "."), byte == UInt8(ascii: "e"))
+      } else if count > 0 || byte != 48 {
+        (digits, count) = (digits * 10 + UInt64(byte - 48), count + 1)
+        if !isFraction { point += 1 }
+      } else if isFraction {
+        point -= 1
+      }
+    }
+    point += sign * exponent
+    while count > 1, digits % 10 == 0 { (digits, count) = (digits / 10, count - 1) }
+  }
+
+  /// Whether they are exactly between `value`, which they are near, and a neighbour: then their odd factors are those of that place.
+  @inline(__always)
+  func areHalfWay<F: BinaryFloatingPoint>(from value: F) -> Bool {
+    guard value.ulp > 1, point >= count else { return false }
+    let significand = UInt64(value.significandBitPattern) | 1 << F.significandBitCount
+    var odd = digits >> digits.trailingZeroBitCount
+    for _ in count..<point {
+      guard odd < 4 * significand else { return false }
+      odd *= 5
+    }
+    // Below a power of two the neighbour is nearer.
+    return odd == 2 * significand + 1 || odd == (value.significandBitPattern == 0 ? 4 : 2) * significand - 1
   }
 }
 
 extension TypeCodec {
   /// float4in and float8in.
   static func parseDouble(_ text: Bytes, isReal: Bool) throws(SQLError) -> Double {
+    if let plain = PlainText.double(text, isReal: isReal) { return plain }
     let name = isReal ? "real" : "double precision"
     let body = TextScan.trimmed(text)
     func invalid() -> SQLError { SQLError(.invalidText, "invalid input syntax for type \(name): \"\(text.string)\"") }
@@ -146,17 +169,14 @@ extension TypeCodec {
       default: throw invalid()
       }
     }
-    var terminated = body.array
-    terminated.append(0)
-    var consumed = 0
-    let value: Double = unsafe terminated.withUnsafeBufferPointer { pointer in
-      let start = unsafe UnsafeRawPointer(pointer.baseAddress!).assumingMemoryBound(to: CChar.self)
-      var end: UnsafeMutablePointer<CChar>? = nil
-      let result = unsafe isReal ? Double(strtof(start, &end)) : strtod(start, &end)
-      consumed = unsafe end.map { unsafe UnsafePointer($0) - start } ?? 0
-      return result
-    }
-    guard consumed == body.count else { throw invalid() }
+    var terminated = ByteBuffer(capacity: body.count + 1)
+    terminated.append(body)
+    terminated.append(0 as UInt8)
+    let start = unsafe terminated.bytes.start.assumingMemoryBound(to: CChar.self)
+    var end: UnsafeMutablePointer<CChar>? = nil
+    let value = unsafe isReal ? Double(strtof(start, &end)) : strtod(start, &end)
+    let consumed = unsafe end.map { unsafe UnsafePointer($0) - start }
+    guard consumed == terminated.count - 1 else { throw invalid() }
     // Infinite from finite digits, or zero from digits that are not: out of range.
     let mantissaHasDigit = {
       for byte in body {

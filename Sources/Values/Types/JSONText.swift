@@ -84,13 +84,7 @@ package enum JSONText {
   static func writeString(_ text: Bytes, into buffer: inout ByteBuffer) {
     buffer.append(0x22 as UInt8)
     var at = 0
-    while true {
-      let end = plainEnd(text, at)
-      buffer.append(text[at..<end])
-      guard end < text.count else { break }
-      writeCharacter(text[end], into: &buffer)
-      at = end + 1
-    }
+    while let byte = buffer.appendPlain(text, from: &at, before: 0x22, 0x5c) { writeCharacter(byte, into: &buffer) }
     buffer.append(0x22 as UInt8)
   }
 
@@ -113,18 +107,7 @@ package enum JSONText {
 
   /// The first place from `start` on of a quote, a backslash or a control character; the end if there is none.
   @inline(__always) static func plainEnd(_ text: Bytes, _ start: Int) -> Int {
-    let ones: UInt64 = 0x0101_0101_0101_0101
-    var at = start
-    while at &+ 8 <= text.count {
-      let word = text.load(at, as: UInt64.self)
-      // A byte borrows where it is one of those; what that does to the bytes behind it does not matter.
-      let borrowed = ((word ^ (ones &* 0x22)) &- ones) | ((word ^ (ones &* 0x5c)) &- ones) | (word &- ones &* 0x20)
-      let found = borrowed & ~word & (ones &* 0x80)
-      if found != 0 { return at &+ found.trailingZeroBitCount >> 3 }
-      at &+= 8
-    }
-    while at < text.count, text[at] != 0x22, text[at] != 0x5c, text[at] >= 0x20 { at &+= 1 }
-    return at
+    TextScan.plainEnd(text, start, before: 0x22, 0x5c)
   }
 
   package static func parse(_ text: Bytes) throws(SQLError) -> JSON {

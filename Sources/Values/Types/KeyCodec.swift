@@ -73,7 +73,7 @@ package struct KeyColumn: Sendable, Hashable {
     case .fixed16: return type.id == .uuid || type.id == .timetz
     case .variable:
       return !type.isArray && type.id != .jsonb && !type.id.isComposite && type.id != .citext
-        && type.id.info.category != .range && type.id != .tsquery
+        && type.id.category != .range && type.id != .tsquery
         && (type.id != .bpchar || type.characterLimit != nil)
     default: return true
     }

@@ -86,9 +86,9 @@ struct NetworkAddress: Equatable {
 
   /// - Throws: invalid_text_representation (22P02).
   static func parse(_ text: Bytes, isCidr: Bool) throws(SQLError) -> NetworkAddress {
-    if let host = host(text) ?? v6Host(text) { return host }
-    let written = text.string
-    guard let parsed = written.utf8.contains(UInt8(ascii: ":")) ? v6(written) : v4(written, isCidr: isCidr) else {
+    var written: String { text.string }
+    guard let parsed = plain(text) ?? (text.contains(UInt8(ascii: ":")) ? v6(written) : v4(written, isCidr: isCidr))
+    else {
       throw SQLError(.invalidText, "invalid input syntax for type \(isCidr ? "cidr" : "inet"): \"\(written)\"")
     }
     if isCidr, parsed.address != parsed.network {
@@ -98,7 +98,19 @@ struct NetworkAddress: Equatable {
     return parsed
   }
 
-  /// Four numbers and nothing else, which is what nearly all addresses are.
+  /// A whole address, perhaps with the length of its prefix, which is what nearly all are.
+  private static func plain(_ text: Bytes) -> NetworkAddress? {
+    let slash = text.firstIndex(of: UInt8(ascii: "/")) ?? text.count
+    guard var address = host(text.prefix(slash)) ?? v6Host(text.prefix(slash)) else { return nil }
+    if slash == text.count { return address }
+    guard text.count - slash <= 4, let (bits, end) = TextScan.unsignedInt(text, slash + 1, limit: address.width),
+      end == text.count
+    else { return nil }
+    address.bits = bits
+    return address
+  }
+
+  /// Four numbers and nothing else.
   private static func host(_ text: Bytes) -> NetworkAddress? {
     guard text.count <= 15 else { return nil }
     var (address, at) = (0, 0)

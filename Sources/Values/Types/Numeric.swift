@@ -212,6 +212,10 @@ package enum Numeric {
 
   /// div(a, b): the quotient cut to an integer.
   package static func integerQuotient(_ a: Value, _ b: Value, _ arena: Arena) throws(SQLError) -> Value {
+    if a.isFiniteSmallNumeric, b.isFiniteSmallNumeric, b.mantissa != 0 {
+      let (x, y, _) = aligned(a, b)
+      return make(x / y, scale: 0, arena)
+    }
     if special(a, b) != nil {
       let quotient = try divide(a, b, arena)
       return quotient

@@ -64,10 +64,8 @@ struct NumericVariable: Sendable {
     weight = count - 1 - fraction
     var last = 0
     while reversed[last] == 0 { last += 1 }
-    unsafe digits = Array(unsafeUninitializedCapacity: count - last) { [reversed] digits, used in
-      used = count - last
-      for index in 0..<used { unsafe digits[index] = reversed[count - 1 - index] }
-    }
+    digits = Array(repeating: 0, count: count - last)
+    for index in digits.indices { digits[index] = reversed[count - 1 - index] }
   }
 
   static let smallPowers = [1, 10, 100, 1000, 10000]

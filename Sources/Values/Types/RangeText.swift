@@ -15,7 +15,7 @@ enum RangeText {
     while at < text.count, TextScan.isSpace(text[at]) { at += 1 }
   }
   private static func isEmptyWord(_ text: Bytes, _ at: Int) -> Bool {
-    at + 5 <= text.count && zip(text[at..<at + 5], "empty".utf8).allSatisfy { TextScan.lower($0) == $1 }
+    at + 5 <= text.count && TextScan.abbreviates(text[at..<at + 5], "empty")
   }
 
   /// - Throws: invalid_text_representation (22P02), or what reading an end throws.
@@ -144,12 +144,12 @@ enum RangeText {
   static func write(_ value: Value, _ type: TypeID, into buffer: inout ByteBuffer, _ format: TextFormat)
     throws(SQLError)
   {
-    let set = try RangeSet(value)
-    if type == set.type.id { return try write(set.spans.first, set.type, into: &buffer, format) }
+    let view = try RangeView(value)
+    if type == view.type.id { return try write(view.count == 0 ? nil : view.span(0), view.type, into: &buffer, format) }
     buffer.append(UInt8(ascii: "{"))
-    for (index, span) in set.spans.enumerated() {
-      if index > 0 { buffer.append(UInt8(ascii: ",")) }
-      try write(span, set.type, into: &buffer, format)
+    for place in 0..<view.count {
+      if place > 0 { buffer.append(UInt8(ascii: ",")) }
+      try write(view.span(place), view.type, into: &buffer, format)
     }
     buffer.append(UInt8(ascii: "}"))
   }
@@ -169,44 +169,39 @@ enum RangeText {
     _ end: RangeEnd, _ type: RangeType, into buffer: inout ByteBuffer, _ format: TextFormat
   ) throws(SQLError) {
     guard !end.isInfinite else { return }
-    let text = try TypeCodec.string(end.value, type.subtype, format)
-    let isPlain = !text.isEmpty && text.utf8.allSatisfy { !TextScan.isSpace($0) && !"\"\\()[],".utf8.contains($0) }
-    if isPlain { return buffer.append(text) }
-    buffer.append(UInt8(ascii: "\""))
-    for byte in text.utf8 {
-      if byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") { buffer.append(byte) }
-      buffer.append(byte)
+    let start = buffer.count
+    try TypeCodec.format(end.value, type.subtype, into: &buffer, format)
+    let needsQuotes = buffer.bytes.dropFirst(start).contains {
+      switch Unicode.Scalar($0) {
+      case "\"", "\\", "(", ")", "[", "]", ",": true
+      default: TextScan.isSpace($0)
+      }
     }
-    buffer.append(UInt8(ascii: "\""))
+    if needsQuotes || buffer.count == start { buffer.quote(from: start, escape: nil) }
   }
 
   // MARK: Binary
 
   static func encode(_ value: Value, _ type: TypeID, into buffer: inout ByteBuffer) throws(SQLError) {
-    let set = try RangeSet(value)
-    if type == set.type.id { return try encode(set.spans.first, set.type, into: &buffer) }
-    buffer.append(big: Int32(set.spans.count))
-    for span in set.spans {
-      try sized(&buffer) { (buffer) throws(SQLError) in try encode(span, set.type, into: &buffer) }
+    let view = try RangeView(value)
+    if type == view.type.id { return try encode(view.count == 0 ? nil : view.span(0), view.type, into: &buffer) }
+    buffer.append(big: Int32(view.count))
+    for place in 0..<view.count {
+      try buffer.appendSized { (buffer) throws(SQLError) in try encode(view.span(place), view.type, into: &buffer) }
     }
-  }
-
-  private static func sized(
-    _ buffer: inout ByteBuffer, _ write: (inout ByteBuffer) throws(SQLError) -> Void
-  ) throws(SQLError) {
-    let start = buffer.count
-    buffer.append(big: Int32(0))
-    try write(&buffer)
-    buffer.patch(big: Int32(buffer.count - start - 4), at: start)
   }
 
   private static func encode(_ span: Span?, _ type: RangeType, into buffer: inout ByteBuffer) throws(SQLError) {
     buffer.append(RangeSet.flags(span))
     guard let span else { return }
-    for end in [span.lower, span.upper] where !end.isInfinite {
-      try sized(&buffer) { (buffer) throws(SQLError) in
-        try TypeCodec.encodeBinary(end.value, type.subtype, into: &buffer)
-      }
+    try encode(end: span.lower, type, into: &buffer)
+    try encode(end: span.upper, type, into: &buffer)
+  }
+
+  private static func encode(end: RangeEnd, _ type: RangeType, into buffer: inout ByteBuffer) throws(SQLError) {
+    guard !end.isInfinite else { return }
+    try buffer.appendSized { (buffer) throws(SQLError) in
+      try TypeCodec.encodeBinary(end.value, type.subtype, into: &buffer)
     }
   }
 

@@ -164,6 +164,13 @@ package struct RowLayout: Sendable {
     }
   }
 
+  /// Writes the first `count` columns of a row to `output`; their bytes stay borrowed from `bytes`. For many rows a
+  /// `RowDecoder` is worth its making.
+  @unsafe package func decode(_ bytes: Bytes, into output: UnsafeMutablePointer<Value>, count: Int) throws(SQLError) {
+    let view = try RowView(bytes, layout: self)
+    for place in 0..<count { unsafe output[place] = try view.value(place, self) }
+  }
+
   /// A view of one encoded row.
   @inlinable package func row(_ bytes: Bytes) throws(SQLError) -> RowView {
     try RowView(bytes, layout: self)

@@ -203,14 +203,15 @@ package enum TypeCategory: UInt8, Sendable {
 
   package var info: TypeInfo { id.info }
   package var storage: StorageClass { TypeTable.storage(of: id) }
-  package var element: TypeID? { id.info.element }
-  package var isArray: Bool { id.info.category == .array && id.info.element != nil }
+  package var element: TypeID? { id.element }
+  package var category: TypeCategory { id.category }
+  package var isArray: Bool { id.category == .array && id.element != nil }
 
   /// As `format_type(oid, typmod)` prints it: `character varying(10)`, `timestamp with time zone`, `integer[]`, a domain by
   /// its name.
   package var description: String {
     if domain != 0 { return TypeScope.displayName(TypeID(domain & ~1)) + (domain & 1 == 1 ? "[]" : "") }
-    if let element = id.info.element, id.info.category == .array, id != .int2vector, id != .oidvector {
+    if let element = id.element, id.category == .array, id != .int2vector, id != .oidvector {
       return SQLType(element, modifier: modifier).description + "[]"
     }
     let base = id.defined != nil ? TypeScope.displayName(id) : id.info.displayName
@@ -249,6 +250,7 @@ package struct TypeInfo: Sendable {
   /// pg_type.typlen: bytes, -1 for variable, -2 for a C string.
   package let length: Int
   package let storage: StorageClass
+  fileprivate var shape: TypeTable.Shape { TypeTable.Shape(storage: storage, category: category, element: element) }
   package var isPseudo: Bool { category == .pseudo }
   package var isMultirange: Bool { RangeType.of(id)?.multirange == id }
   /// pg_type.typtype.
@@ -266,6 +268,9 @@ package struct TypeInfo: Sendable {
 extension TypeID {
   /// The description of this type; that of `unknown` if there is no such type.
   package var info: TypeInfo { TypeTable.info(self) }
+  package var category: TypeCategory { TypeTable.shape(of: self).category }
+  /// Of an array.
+  package var element: TypeID? { TypeTable.shape(of: self).element }
   /// Whether the number names a type.
   package var exists: Bool { TypeTable.byID[self] != nil || TypeScope.entry(self) != nil }
 }
@@ -307,12 +312,27 @@ package enum TypeTable {
     }
     return places
   }()
-  /// The same as `info(id).storage`, without a copy of all that: keys and arrays ask with every value.
-  static func storage(of id: TypeID) -> StorageClass {
-    guard id.rawValue < storages.count, let storage = storages[Int(id.rawValue)] else { return info(id).storage }
-    return storage
+  static func storage(of id: TypeID) -> StorageClass { shape(of: id).storage }
+
+  /// The part of `TypeInfo` that is asked for with every value: without names, which a copy would count, and without a catalog.
+  struct Shape {
+    let storage: StorageClass
+    let category: TypeCategory
+    let element: TypeID?
   }
-  private static let storages: [StorageClass?] = places.map { $0 < 0 ? nil : all[Int($0)].storage }
+  @inline(__always)
+  static func shape(of id: TypeID) -> Shape {
+    guard id.rawValue < shapes.count, let shape = shapes[Int(id.rawValue)] else { return otherShape(id) }
+    return shape
+  }
+  private static let shapes: [Shape?] = places.map { $0 < 0 ? nil : all[Int($0)].shape }
+
+  private static func otherShape(_ id: TypeID) -> Shape {
+    guard id.needsCatalog else { return info(id).shape }
+    if id.rawValue & 1 == 1 { return Shape(storage: .variable, category: .array, element: TypeID(id.rawValue & ~1)) }
+    return Shape(
+      storage: .variable, category: id.isDefined ? .enumeration : id.isOfRows ? .composite : .range, element: nil)
+  }
   private static let unknownInfo = byID[.unknown]!
 
   /// The type that SQL calls `name`: pg_type's name or a spelling such as `integer`, `double precision`, `decimal`.

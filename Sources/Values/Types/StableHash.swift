@@ -128,13 +128,13 @@ package struct StableHash {
       return result
     default:
       if TypeTable.storage(of: type) == .oid { return word(UInt32(truncatingIfNeeded: value.int), seed: seeded) }
-      if let set = type.info.category == .range ? try? RangeSet(value) : nil {
+      if let set = type.category == .range ? try? RangeSet(value) : nil {
         let parts = set.spans.isEmpty && type == set.type.id ? [nil] : set.spans.map(Optional.some)
         let hashes = parts.compactMap { range($0, set.type, seed: seed) }
         guard type != set.type.id else { return hashes.first }
         return hashes.reduce(1) { $0 &* 31 &+ (seed == nil ? $1 & 0xffff_ffff : $1) }
       }
-      guard let element = type.info.element, let items = try? ArrayView(value.bytes).values else { return nil }
+      guard let element = type.element, let items = try? ArrayView(value.bytes).values else { return nil }
       var result: UInt64 = 1
       for item in items {
         guard let hash = item.isNull ? 0 : self.value(item, element, seed: seed) else { return nil }

@@ -10,9 +10,31 @@ package enum TextScan {
   @inlinable package static func isLetter(_ byte: UInt8) -> Bool { (byte | 0x20) &- 97 < 26 }
   package static func lower(_ byte: UInt8) -> UInt8 { byte &- 65 < 26 ? byte | 0x20 : byte }
   package static func hexValue(_ byte: UInt8) -> UInt8? {
-    if isDigit(byte) { return byte - 48 }
-    let letter = byte | 0x20
-    return letter >= 97 && letter <= 102 ? letter - 87 : nil
+    // No branch tells digits from letters: in a hash or a uuid it would be guessed wrong all the time.
+    min(UInt(byte &- 48), UInt((byte | 0x20) &- 97) &+ 4) < 10 ? (byte & 15) &+ 9 &* (byte >> 6) : nil
+  }
+
+  /// The first place from `start` on of a control character or of one of two others in ASCII; the end if there is none.
+  @inline(__always)
+  package static func plainEnd(_ text: Bytes, _ start: Int, before one: UInt8, _ other: UInt8) -> Int {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    var at = start
+    while at &+ 8 <= text.count {
+      let word = text.load(at, as: UInt64.self)
+      // A byte borrows where it is one of those; what that does to the bytes behind it does not matter.
+      let borrowed =
+        ((word ^ (ones &* UInt64(one))) &- ones) | ((word ^ (ones &* UInt64(other))) &- ones) | (word &- ones &* 0x20)
+      let found = borrowed & ~word & (ones &* 0x80)
+      if found != 0 { return at &+ found.trailingZeroBitCount >> 3 }
+      at &+= 8
+    }
+    while at < text.count, text[at] != one, text[at] != other, text[at] >= 0x20 { at &+= 1 }
+    return at
+  }
+
+  /// Whether `text` is the beginning of a word in small letters, whatever its own case.
+  static func abbreviates(_ text: Bytes, _ word: StaticString) -> Bool {
+    text.count <= word.utf8CodeUnitCount && zip(text, Bytes(word)).allSatisfy { lower($0) == $1 }
   }
 
   package static func trimmed(_ text: Bytes) -> Bytes {
@@ -81,7 +103,7 @@ package enum TextScan {
       let lead = text[at]
       if lead < 0x80 {
         if lead == 0 { return at }
-        at += 1
+        at += at + 8 <= text.count && PlainText.isASCII(word: text.load(at, as: UInt64.self)) ? 8 : 1
         continue
       }
       let length: Int

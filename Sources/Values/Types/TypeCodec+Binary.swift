@@ -50,9 +50,9 @@ extension TypeCodec {
       case .oid: buffer.append(big: UInt32(truncatingIfNeeded: value.int))
       case .int64: buffer.append(big: value.int)
       default:
-        if type.info.category == .range {
+        if type.category == .range {
           try RangeText.encode(value, type, into: &buffer)
-        } else if type.info.element != nil {
+        } else if type.element != nil {
           try encodeArray(value.bytes, into: &buffer)
         } else {
           buffer.append(value.bytes)
@@ -69,12 +69,41 @@ extension TypeCodec {
       buffer.append(big: special == .nan ? UInt16(0) : UInt16(0x20))
       return
     }
+    if value.kind == .numeric { return encodeSmall(value, into: &buffer) }
     let variable = NumericVariable(value)
     buffer.append(big: Int16(truncatingIfNeeded: variable.digits.count))
     buffer.append(big: Int16(truncatingIfNeeded: variable.weight))
     buffer.append(big: variable.isNegative ? UInt16(0x4000) : 0)
     buffer.append(big: UInt16(truncatingIfNeeded: variable.displayScale))
     for digit in variable.digits { buffer.append(big: digit) }
+  }
+
+  private static func encodeSmall(_ numeric: Value, into buffer: inout ByteBuffer) {
+    let scale = numeric.displayScale
+    var rest = numeric.mantissa.magnitude
+    // Its at most six digits, the last in the highest place.
+    var (digits, count, weight): (UInt128, Int, Int) = (0, 0, -1 - (scale + 3) / 4)
+    func take(_ digit: UInt64) {
+      weight += 1
+      if digit != 0 || count > 0 { (digits, count) = (digits << 16 | UInt128(digit), count + 1) }
+    }
+    if scale % 4 != 0 {
+      let unit = Numeric.powers64[scale % 4].magnitude
+      take(rest % unit * (10_000 / unit))
+      rest /= unit
+    }
+    while rest > 0 {
+      take(rest % 10_000)
+      rest /= 10_000
+    }
+    buffer.append(big: Int16(count))
+    buffer.append(big: Int16(count == 0 ? 0 : weight))
+    buffer.append(big: numeric.mantissa < 0 ? UInt16(0x4000) : 0)
+    buffer.append(big: UInt16(scale))
+    for _ in 0..<count {
+      buffer.append(big: UInt16(truncatingIfNeeded: digits))
+      digits >>= 16
+    }
   }
 
   private static func encodeArray(_ bytes: Bytes, into buffer: inout ByteBuffer) throws(SQLError) {
@@ -86,17 +115,13 @@ extension TypeCodec {
       buffer.append(big: Int32(view.length(d)))
       buffer.append(big: Int32(view.lowerBound(d)))
     }
-    var item = ByteBuffer(capacity: 64)
     for index in 0..<view.count {
       let value = try view.value(index)
       if value.isNull {
         buffer.append(big: Int32(-1))
         continue
       }
-      item.removeAll()
-      try encodeBinary(value, view.element, into: &item)
-      buffer.append(big: Int32(item.count))
-      buffer.append(item.bytes)
+      try buffer.appendSized { (buffer) throws(SQLError) in try encodeBinary(value, view.element, into: &buffer) }
     }
   }
 
@@ -250,8 +275,8 @@ extension TypeCodec {
       try size(8)
       return Value(try big(bytes, 0, Int64.self))
     default:
-      if type.info.category == .range { return try RangeText.decode(bytes, type, arena) }
-      guard let element = type.info.element else {
+      if type.category == .range { return try RangeText.decode(bytes, type, arena) }
+      guard let element = type.element else {
         throw SQLError(.featureNotSupported, "no binary input function available for type \(type.info.name)")
       }
       return try decodeArray(bytes, element, arena)
@@ -275,6 +300,9 @@ extension TypeCodec {
     }
     guard bytes.count >= 8 + 2 * count else { throw insufficient() }
     guard bytes.count == 8 + 2 * count else { throw badBinary(.numeric) }
+    if let mantissa = smallMantissa(bytes.dropFirst(8), weight: weight, scale: scale) {
+      return Value(mantissa: sign == 0 ? mantissa : -mantissa, scale: scale)
+    }
     var variable = NumericVariable()
     variable.weight = weight
     variable.isNegative = sign == 0x4000
@@ -289,6 +317,21 @@ extension TypeCodec {
     variable.normalize()
     variable.truncate(to: scale)
     return try Numeric.checked(variable, arena)
+  }
+
+  /// Nil where it may not fit a word, or a digit is none.
+  private static func smallMantissa(_ digits: Bytes, weight: Int, scale: Int) -> Int64? {
+    let exponent = 4 * (weight + 1 - digits.count / 2) + scale
+    guard digits.count <= 8, scale <= NumericCodec.smallScaleLimit, abs(exponent) <= 18 else { return nil }
+    var whole: Int64 = 0
+    for place in stride(from: 0, to: digits.count, by: 2) {
+      let digit = digits.load(place, as: UInt16.self).byteSwapped
+      guard digit < 10_000 else { return nil }
+      whole = whole * 10_000 + Int64(digit)
+    }
+    if exponent < 0 { return whole / Numeric.powers64[-exponent] }
+    let (mantissa, overflows) = whole.multipliedReportingOverflow(by: Numeric.powers64[exponent])
+    return overflows ? nil : mantissa
   }
 
   private static func decodeArray(_ bytes: Bytes, _ element: TypeID, _ arena: Arena) throws(SQLError) -> Value {

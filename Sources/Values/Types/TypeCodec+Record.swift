@@ -242,7 +242,7 @@ extension TypeCodec {
       let view = try RecordView(value.bytes)
       defer { withExtendedLifetime(view) {} }
       for index in 0..<view.count { try checkNesting(try view.value(index), view.type(index), levels: levels - 1) }
-    } else if type.info.category == .array, let element = type.info.element, element.isRecord {
+    } else if type.category == .array, let element = type.element, element.isRecord {
       let view = try ArrayView(value.bytes)
       for index in 0..<view.count { try checkNesting(try view.value(index), element, levels: levels) }
     }
@@ -269,34 +269,24 @@ extension TypeCodec {
     let view = try RecordView(record)
     defer { withExtendedLifetime(view) {} }
     var meter = StopMeter()
+    let first = buffer.count
     buffer.append(UInt8(ascii: "("))
     for index in 0..<view.count {
       if index > 0 { buffer.append(UInt8(ascii: ",")) }
       let value = try view.value(index)
       guard !value.isNull else { continue }
-      var item = ByteBuffer(capacity: 32)
-      try TypeCodec.format(value, view.type(index), into: &item, format)
-      try quote(item.bytes, into: &buffer, &meter)
+      let start = buffer.count
+      try TypeCodec.format(value, view.type(index), into: &buffer, format)
+      let text = buffer.bytes.dropFirst(start)
+      // A row within a row has its quotes doubled, so fifty of them would have 2^50.
+      try TextFunctions.checkLength(start - first + 2 * text.count)
+      try meter.spend(text.count)
+      let needsQuotes = text.contains {
+        $0 == 0x22 || $0 == 0x5c || $0 == 0x28 || $0 == 0x29 || $0 == 0x2c || TextScan.isSpace($0)
+      }
+      if needsQuotes || text.isEmpty { buffer.quote(from: start, escape: nil) }
     }
     buffer.append(UInt8(ascii: ")"))
-  }
-
-  /// A row within a row has its quotes doubled, so fifty of them would have 2^50.
-  private static func quote(
-    _ text: Bytes, into buffer: inout ByteBuffer, _ meter: inout StopMeter
-  ) throws(SQLError) {
-    try TextFunctions.checkLength(buffer.count + 2 * text.count)
-    try meter.spend(text.count)
-    let needsQuotes =
-      text.isEmpty
-      || text.contains { byte in [0x22, 0x5c, 0x28, 0x29, 0x2c].contains(byte) || TextScan.isSpace(byte) }
-    guard needsQuotes else { return buffer.append(text) }
-    buffer.append(0x22 as UInt8)
-    for byte in text {
-      if byte == 0x22 || byte == 0x5c { buffer.append(byte) }
-      buffer.append(byte)
-    }
-    buffer.append(0x22 as UInt8)
   }
 
   static let anonymousInput = SQLError(
@@ -332,7 +322,6 @@ extension TypeCodec {
     // Clients know a field by the type that it was declared with.
     let attributes = TypeScope.attributes(type)
     buffer.append(big: Int32(view.count))
-    var item = ByteBuffer(capacity: 64)
     for index in 0..<view.count {
       let own = view.type(index)
       buffer.append(big: attributes.flatMap { index < $0.count ? $0[index].type.number : nil } ?? own.rawValue)
@@ -341,11 +330,7 @@ extension TypeCodec {
         buffer.append(big: Int32(-1))
         continue
       }
-      item.removeAll()
-      try encodeBinary(value, own, into: &item)
-      guard let count = Int32(exactly: item.count) else { throw SQLError(.outOfMemory, "a field of a row is too long") }
-      buffer.append(big: count)
-      buffer.append(item.bytes)
+      try buffer.appendSized { (buffer) throws(SQLError) in try encodeBinary(value, own, into: &buffer) }
     }
   }
 

@@ -65,8 +65,8 @@ package enum TypeCodec {
     case _ where type.id.isComposite: return try parseRecord(text, type.id, arena, format)
     case .record: throw anonymousInput
     default:
-      if type.id.info.category == .range { return try RangeText.parse(text, type.id, arena, format) }
-      if let element = type.id.info.element {
+      if type.id.category == .range { return try RangeText.parse(text, type.id, arena, format) }
+      if let element = type.id.element {
         return try ArrayText.parse(text, element: element, modifier: -1, arena, format)
       }
       throw SQLError(.featureNotSupported, "cannot accept a value of type \(type.id.info.name)")
@@ -130,12 +130,18 @@ package enum TypeCodec {
 
   static func parseBool(_ text: Bytes) throws(SQLError) -> Bool {
     let trimmed = TextScan.trimmed(text)
-    if trimmed.count > 0, trimmed.count <= 5 {
-      let lower = trimmed.string.lowercased()
-      if "true".hasPrefix(lower) || "yes".hasPrefix(lower) || lower == "on" || lower == "1" { return true }
-      if "false".hasPrefix(lower) || "no".hasPrefix(lower) || lower == "of" || lower == "off" || lower == "0" {
-        return false
-      }
+    switch trimmed.isEmpty ? 0 : TextScan.lower(trimmed[0]) {
+    case UInt8(ascii: "t") where TextScan.abbreviates(trimmed, "true"),
+      UInt8(ascii: "y") where TextScan.abbreviates(trimmed, "yes"),
+      UInt8(ascii: "o") where trimmed.count == 2 && TextScan.abbreviates(trimmed, "on"),
+      UInt8(ascii: "1") where trimmed.count == 1:
+      return true
+    case UInt8(ascii: "f") where TextScan.abbreviates(trimmed, "false"),
+      UInt8(ascii: "n") where TextScan.abbreviates(trimmed, "no"),
+      UInt8(ascii: "o") where trimmed.count >= 2 && TextScan.abbreviates(trimmed, "off"),
+      UInt8(ascii: "0") where trimmed.count == 1:
+      return false
+    default: break
     }
     throw SQLError(.invalidText, "invalid input syntax for type boolean: \"\(text.string)\"")
   }
@@ -147,6 +153,11 @@ package enum TypeCodec {
       var meter = StopMeter()
       while at < text.count {
         try meter.spend()
+        if at + 8 <= text.count, let four = hexBytes(text.load(at, as: UInt64.self)) {
+          buffer.append(little: four)
+          at += 8
+          continue
+        }
         if TextScan.isSpace(text[at]) {
           at += 1
           continue
@@ -201,21 +212,20 @@ package enum TypeCodec {
     if text.count > 2, text[0] == UInt8(ascii: "{"), text[text.count - 1] == UInt8(ascii: "}") {
       body = text[1..<text.count - 1]
     }
-    var out: [UInt8] = []
-    out.reserveCapacity(16)
+    var number: UInt128 = 0
     var at = 0
-    while out.count < 16 {
+    for count in 1...16 {
       guard at + 1 < body.count, let high = TextScan.hexValue(body[at]), let low = TextScan.hexValue(body[at + 1])
       else {
         throw invalid()
       }
-      out.append(high << 4 | low)
+      number = number << 8 | UInt128(high << 4 | low)
       at += 2
       // A hyphen may stand after any group of four digits.
-      if at < body.count, body[at] == UInt8(ascii: "-"), out.count % 2 == 0, out.count < 16 { at += 1 }
+      if at < body.count, body[at] == UInt8(ascii: "-"), count % 2 == 0, count < 16 { at += 1 }
     }
     guard at == body.count else { throw invalid() }
-    return arena.copy(out)
+    return unsafe withUnsafeBytes(of: number.bigEndian) { unsafe arena.copy(Bytes($0)) }
   }
 
   static func parseOID(_ text: Bytes, _ name: String) throws(SQLError) -> Int64 {
@@ -242,7 +252,7 @@ package enum TypeCodec {
   }
 
   private static func parseVector(_ text: Bytes, _ type: TypeID, _ arena: Arena) throws(SQLError) -> Value {
-    let element = type.info.element ?? .int2
+    let element = type.element ?? .int2
     var values: [Value] = []
     for part in text.string.split(separator: " ") {
       values.append(
@@ -278,12 +288,12 @@ package enum TypeCodec {
     case .numeric: NumericText.write(value, into: &buffer)
     case .bytea: writeBytea(value.bytes, hex: format.byteaHex, into: &buffer)
     case .date: DateTime.writeDate(value.int, format, into: &buffer)
-    case .timestamp: DateTime.writeTimestamp(value.int, zone: nil, format, into: &buffer)
-    case .timestamptz: DateTime.writeTimestamp(value.int, zone: format.timeZone, format, into: &buffer)
+    case .timestamp: DateTime.writeTimestamp(value.int, withZone: false, format, into: &buffer)
+    case .timestamptz: DateTime.writeTimestamp(value.int, withZone: true, format, into: &buffer)
     case .time: DateTime.writeTime(value.int, into: &buffer)
     case .timetz: ZonedTime(value).write(into: &buffer)
     case .interval: Interval(value).write(into: &buffer, format.intervalStyle)
-    case .uuid: writeUUID(value.bytes, into: &buffer)
+    case .uuid: try writeUUID(value.bytes, into: &buffer)
     case .bit, .varbit: BitString.write(value.bytes, into: &buffer)
     case .money: Money.write(value.int, into: &buffer)
     case .point, .lseg, .path, .box, .polygon, .line, .circle:
@@ -309,9 +319,9 @@ package enum TypeCodec {
     case _ where type.isRecord: try formatRecord(value.bytes, into: &buffer, format)
     case _ where type.isEnumeration: try TypeScope.write(value, type, into: &buffer)
     default:
-      if type.info.category == .range {
+      if type.category == .range {
         try RangeText.write(value, type, into: &buffer, format)
-      } else if type.info.element != nil {
+      } else if type.element != nil {
         try ArrayText.write(value.bytes, into: &buffer, format)
       } else {
         throw SQLError(.featureNotSupported, "cannot display a value of type \(type.info.name)")
@@ -332,16 +342,31 @@ package enum TypeCodec {
     return digits &+ 48 &* ones &+ 39 &* ((digits &+ 6 &* ones) >> 4 & ones)
   }
 
+  /// The other way, of small letters or capitals; nil unless all eight are digits.
+  @inline(__always)
+  private static func hexBytes(_ word: UInt64) -> UInt32? {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let letters = word >> 6 & ones
+    let digits = ((word & (15 &* ones)) &+ 9 &* letters) & (15 &* ones)
+    let spread = (digits << 4 | digits >> 8) & 0x00ff_00ff_00ff_00ff
+    let pairs = (spread | spread >> 8) & 0x0000_ffff_0000_ffff
+    let bytes = UInt32(truncatingIfNeeded: pairs | pairs >> 16)
+    return hexWord(bytes) == word | letters << 5 ? bytes : nil
+  }
+
+  static func writeHex(_ bytes: Bytes, into buffer: inout ByteBuffer) {
+    buffer.reserve(2 * bytes.count)
+    let words = bytes.count & ~3
+    for place in stride(from: 0, to: words, by: 4) {
+      buffer.append(little: hexWord(bytes.load(place, as: UInt32.self)))
+    }
+    for byte in bytes.dropFirst(words) { buffer.append(little: UInt16(truncatingIfNeeded: hexWord(UInt32(byte)))) }
+  }
+
   static func writeBytea(_ bytes: Bytes, hex: Bool, into buffer: inout ByteBuffer) {
     if hex {
-      buffer.reserve(2 + 2 * bytes.count)
       buffer.append("\\x" as StaticString)
-      let words = bytes.count & ~3
-      for place in stride(from: 0, to: words, by: 4) {
-        buffer.append(little: hexWord(bytes.load(place, as: UInt32.self)))
-      }
-      for byte in bytes.dropFirst(words) { buffer.append(little: UInt16(truncatingIfNeeded: hexWord(UInt32(byte)))) }
-      return
+      return writeHex(bytes, into: &buffer)
     }
     for byte in bytes {
       if byte == 0x5c {
@@ -357,12 +382,14 @@ package enum TypeCodec {
     }
   }
 
-  static func writeUUID(_ bytes: Bytes, into buffer: inout ByteBuffer) {
-    for (index, byte) in bytes.enumerated() {
-      if index == 4 || index == 6 || index == 8 || index == 10 { buffer.append(UInt8(ascii: "-")) }
-      buffer.append(hexDigits[Int(byte >> 4)])
-      buffer.append(hexDigits[Int(byte & 15)])
+  static func writeUUID(_ bytes: Bytes, into buffer: inout ByteBuffer) throws(SQLError) {
+    guard bytes.count == 16 else { throw RowLayout.damaged("a uuid of \(bytes.count) bytes") }
+    buffer.append(little: hexWord(bytes.load(0, as: UInt32.self)))
+    for place in stride(from: 4, through: 10, by: 2) {
+      buffer.append(UInt8(ascii: "-"))
+      buffer.append(little: UInt32(truncatingIfNeeded: hexWord(UInt32(bytes.load(place, as: UInt16.self)))))
     }
+    buffer.append(little: hexWord(bytes.load(12, as: UInt32.self)))
   }
 
   private static func writeReg(_ oid: Int64, _ type: TypeID, _ format: TextFormat, into buffer: inout ByteBuffer) {
@@ -381,6 +408,7 @@ package enum TypeCodec {
   package static func text(_ value: Value, _ type: TypeID, _ arena: Arena, _ format: TextFormat) throws(SQLError)
     -> Bytes
   {
+    if type == .text { return arena.copy(value.bytes) }
     var buffer = ByteBuffer(capacity: 64)
     try TypeCodec.format(value, type, into: &buffer, format)
     return buffer.copied(into: arena)

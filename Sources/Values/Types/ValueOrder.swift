@@ -39,12 +39,12 @@
     case _ where type.isEnumeration: kind = .bytes
     case _ where type.isRecord: kind = .record
     default:
-      if type.info.category == .range {
+      if type.category == .range {
         // A multirange lies as an array of ranges does.
         kind = RangeType.of(type)?.id == type ? .range : .array
         return
       }
-      guard let element = type.info.element, type.info.category == .array, ValueOrder(element) != nil else {
+      guard let element = type.element, type.category == .array, ValueOrder(element) != nil else {
         return nil
       }
       kind = .array

@@ -127,7 +127,7 @@ extension DefinitionRunner {
     // A type may have another in it by very many ways.
     var seen: Set<TypeID> = []
     while let next = open.popLast() {
-      let element = next.info.element ?? next
+      let element = next.element ?? next
       guard element.isOfRows, seen.insert(element).inserted else { continue }
       if element == composite.id { return true }
       open += (catalog.attributes(of: element) ?? []).map(\.type.id)

@@ -58,7 +58,7 @@ extension DefinitionRunner {
   }
 
   private func isRange(_ type: SQLType) -> Bool {
-    type.id.info.category == .range && !type.isArray && !type.info.isMultirange
+    type.id.category == .range && !type.isArray && !type.info.isMultirange
   }
 
   private func exclusionName(

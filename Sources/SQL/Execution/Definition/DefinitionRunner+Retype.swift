@@ -216,7 +216,7 @@ extension DefinitionRunner {
         .datatypeMismatch,
         "default for column \"\(column.name)\" cannot be cast automatically to type \(type.description)")
     }
-    let changes = isLiteral && (source.info.category != .string || type.id.info.category != .string)
+    let changes = isLiteral && (source.category != .string || type.id.category != .string)
     // It keeps the digits that the old column had no room for.
     let old = [.numeric, .time, .timetz, .timestamp, .timestamptz].contains(source) ? SQLType(source) : column.type
     return changes ? try StoredExpression(text: "(\(stored.text))::\(old.description)") : stored
