@@ -139,11 +139,12 @@ private struct BinaryCopyReader: ~Copyable {
     guard try fill(Int(length)) else { throw SQLError(.badCopyFormat, "unexpected EOF in COPY data") }
     let range = at..<at + Int(length)
     at = range.upperBound
-    let result: Result<Void, SQLError> = unsafe input.withUnsafeBytes { buffer in
+    var failure: SQLError?
+    unsafe input.withUnsafeBytes { buffer in
       let bytes = unsafe Bytes(UnsafeRawBufferPointer(rebasing: buffer[range]))
-      do throws(SQLError) { return .success(try body(bytes)) } catch { return .failure(error) }
+      do throws(SQLError) { try body(bytes) } catch { failure = error }
     }
-    try result.get()
+    if let failure { throw failure }
   }
 
   /// Nothing may follow the trailer.

@@ -16,21 +16,20 @@ enum ArrayText {
     _ text: Bytes, element: TypeID, modifier: Int32, _ arena: Arena, _ format: TextFormat
   ) throws(SQLError) -> Value {
     var parser = Parser(
-      text: text, element: SQLType(element, modifier: modifier), arena: arena, format: format,
+      text: text, element: SQLType(element, modifier: modifier), arena: arena,
       delimiter: element.delimiter)
-    return try parser.parse()
+    return try parser.parse(format)
   }
 
   struct Parser {
     let text: Bytes
     let element: SQLType
     let arena: Arena
-    let format: TextFormat
     let delimiter: UInt8
     var at = 0
     var values: [Value] = []
-    /// The length of each dimension, found by the first sub-array of each depth.
-    var lengths: [Int?] = []
+    /// The length of each dimension, found by the first sub-array of each depth; 0 until then.
+    var lengths = SIMD8<Int>.zero
     var lowerBounds: [Int] = []
     /// How deep the elements lie, once there is one.
     var leafDepth: Int?
@@ -38,7 +37,7 @@ enum ArrayText {
     mutating func skipSpace() { while at < text.count, TextScan.isSpace(text[at]) { at += 1 } }
     var current: UInt8? { at < text.count ? text[at] : nil }
 
-    mutating func parse() throws(SQLError) -> Value {
+    mutating func parse(_ format: TextFormat) throws(SQLError) -> Value {
       skipSpace()
       var declared: [Int] = []
       while current == UInt8(ascii: "[") {
@@ -78,14 +77,14 @@ enum ArrayText {
             ? "Array value must start with \"{\" or dimension information." : "Array contents must start with \"{\".")
       }
       values.reserveCapacity(16)
-      try level(0)
+      try level(0, format)
       skipSpace()
       guard at == text.count else { throw malformed(text, "Junk after closing right brace.") }
-      if values.isEmpty { return try ArrayBuilder.make([], element: element.id, arena) }
-      var dimensions: [(length: Int, lowerBound: Int)] = []
-      for (depth, length) in lengths.enumerated() {
-        guard let length else { break }
-        dimensions.append((length, depth < lowerBounds.count ? lowerBounds[depth] : 1))
+      guard let leafDepth, leafDepth > 0 || !declared.isEmpty else {
+        return try ArrayBuilder.make(values, element: element.id, arena)
+      }
+      let dimensions = (0...leafDepth).map { depth in
+        (length: lengths[depth], lowerBound: depth < lowerBounds.count ? lowerBounds[depth] : 1)
       }
       if !declared.isEmpty, declared != dimensions.map(\.length) {
         throw malformed(text, "Specified array dimensions do not match array contents.")
@@ -93,11 +92,10 @@ enum ArrayText {
       return try ArrayBuilder.make(values, element: element.id, dimensions: dimensions, arena)
     }
 
-    mutating func level(_ depth: Int) throws(SQLError) {
+    mutating func level(_ depth: Int, _ format: TextFormat) throws(SQLError) {
       guard depth < 6 else {
         throw SQLError(.programLimit, "number of array dimensions (\(depth + 1)) exceeds the maximum allowed (6)")
       }
-      if lengths.count <= depth { lengths.append(nil) }
       at += 1
       var count = 0
       var sawArray = false
@@ -116,13 +114,13 @@ enum ArrayText {
             throw malformed(text, "Multidimensional arrays must have sub-arrays with matching dimensions.")
           }
           sawArray = true
-          try level(depth + 1)
+          try level(depth + 1, format)
         } else {
-          if sawArray || (lengths.count > depth + 1 && lengths[depth + 1] != nil) {
+          if sawArray || lengths[depth + 1] != 0 {
             throw malformed(text, "Unexpected array element.")
           }
           leafDepth = depth
-          try item()
+          try item(format)
         }
         count += 1
         skipSpace()
@@ -131,13 +129,10 @@ enum ArrayText {
         if next == UInt8(ascii: "}") { break }
         guard next == delimiter else { throw malformed(text, "Unexpected array element.") }
       }
-      if let known = lengths[depth] {
-        guard known == count else {
-          throw malformed(text, "Multidimensional arrays must have sub-arrays with matching dimensions.")
-        }
-      } else {
-        lengths[depth] = count
+      guard lengths[depth] == 0 || lengths[depth] == count else {
+        throw malformed(text, "Multidimensional arrays must have sub-arrays with matching dimensions.")
       }
+      lengths[depth] = count
     }
 
     /// Takes an element that has no escapes, and no blanks unless it is quoted; nil for all others, and for NULL.
@@ -158,7 +153,7 @@ enum ArrayText {
       return item
     }
 
-    mutating func item() throws(SQLError) {
+    mutating func item(_ format: TextFormat) throws(SQLError) {
       if let item = plainItem() { return values.append(try TypeCodec.parse(item, element, arena, format)) }
       var buffer = ByteBuffer(capacity: 32)
       if current == UInt8(ascii: "\"") {

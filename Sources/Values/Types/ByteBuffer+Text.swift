@@ -49,6 +49,10 @@ extension ByteBuffer {
     let end = count
     append(repeating: 0x22, count: more)
     var target = count &- 1
+    if more == 2 {
+      unsafe (base + start + 1).copyMemory(from: base + start, byteCount: end - start)
+      return self[start] = 0x22
+    }
     for source in (start..<end).reversed() {
       let byte = self[source]
       target &-= 1

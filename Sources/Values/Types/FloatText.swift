@@ -8,7 +8,7 @@ enum FloatText {
   static func write(_ value: Double, _ extraDigits: Int, into buffer: inout ByteBuffer) {
     if writeSpecial(value, into: &buffer) { return }
     if extraDigits > 0 {
-      writeShortest(value, into: &buffer, switchExponent: 15)
+      write(FloatDigits(shortest: value), into: &buffer, switchExponent: 15)
     } else {
       buffer.append(printed(value, digits: max(1, 15 + extraDigits)))
     }
@@ -16,7 +16,7 @@ enum FloatText {
   static func write(_ value: Float, _ extraDigits: Int, into buffer: inout ByteBuffer) {
     if writeSpecial(Double(value), into: &buffer) { return }
     if extraDigits > 0 {
-      writeShortest(value, into: &buffer, switchExponent: 6)
+      write(FloatDigits(shortest: value), into: &buffer, switchExponent: 6)
     } else {
       buffer.append(printed(Double(value), digits: max(1, 6 + extraDigits)))
     }
@@ -34,34 +34,8 @@ enum FloatText {
   }
 
   /// PostgreSQL's layout has an exponent below -4, and from `switchExponent` on.
-  @inline(__always)
-  private static func writeShortest<F: BinaryFloatingPoint & LosslessStringConvertible>(
-    _ value: F, into buffer: inout ByteBuffer, switchExponent: Int
-  ) {
-    let (text, start) = (value.description, buffer.count)
-    if Double(abs(value)) >= 1e-4, abs(value) < F(Numeric.powers64[switchExponent]) {
-      // Here Swift's layout differs only in the `.0` of a whole number.
-      buffer.append(text)
-      if buffer.bytes.firstIndex(of: UInt8(ascii: "e"), from: start) == nil {
-        if buffer[buffer.count - 1] == 48, buffer[buffer.count - 2] == 46 { buffer.truncate(to: buffer.count - 2) }
-        return
-      }
-      buffer.truncate(to: start)
-    }
-    var digits = FloatDigits(text)
-    // Those read back only because halves are rounded to even. PostgreSQL does not count on that, and takes more.
-    if digits.areHalfWay(from: value) {
-      for count in digits.count + 1...max(digits.count + 1, 17) {
-        let longer = printed(Double(value), digits: count)
-        digits = FloatDigits(longer)
-        if !digits.areHalfWay(from: value), F(longer) == value { break }
-      }
-    }
-    if value.sign == .minus { buffer.append(UInt8(ascii: "-")) }
-    write(digits, into: &buffer, switchExponent: switchExponent)
-  }
-
   private static func write(_ number: FloatDigits, into buffer: inout ByteBuffer, switchExponent: Int) {
+    if number.isNegative { buffer.append(UInt8(ascii: "-")) }
     let (digits, count, decimal) = (number.digits, number.count, number.point)
     guard digits != 0 else { return buffer.append(UInt8(ascii: "0")) }
     let scientific = decimal - 1
@@ -101,54 +75,13 @@ enum FloatText {
     return rest > half || (rest == half && whole & 1 == 1) ? whole + 1 : whole
   }
 
-  private static func printed(_ value: Double, digits: Int) -> String {
+  static func printed(_ value: Double, digits: Int) -> String {
     unsafe String(unsafeUninitializedCapacity: 64) { text in
       unsafe withVaList([Int32(digits), value]) { list in
         unsafe Int(
           vsnprintf(UnsafeMutableRawPointer(text.baseAddress)?.assumingMemoryBound(to: CChar.self), 64, "%.*g", list))
       }
     }
-  }
-}
-
-/// A magnitude as 0.`digits` · 10^`point`, without zeros at either end of them.
-private struct FloatDigits {
-  var digits: UInt64 = 0
-  var count = 0
-  var point = 0
-
-  /// Of what Swift or printf write: `1e-07`, `-123456.0`, `5e+20`. They have 18 digits at most.
-  init(_ text: String) {
-    var (exponent, sign) = (0, 1)
-    var (isFraction, isExponent) = (false, false)
-    for byte in text.utf8 {
-      if isExponent {
-        if byte == 45 { sign = -1 } else if byte != 43 { exponent = exponent * 10 + Int(byte - 48) }
-      } else if !TextScan.isDigit(byte) {
-        (isFraction, isExponent) = (byte == UInt8(ascii: "."), byte == UInt8(ascii: "e"))
-      } else if count > 0 || byte != 48 {
-        (digits, count) = (digits * 10 + UInt64(byte - 48), count + 1)
-        if !isFraction { point += 1 }
-      } else if isFraction {
-        point -= 1
-      }
-    }
-    point += sign * exponent
-    while count > 1, digits % 10 == 0 { (digits, count) = (digits / 10, count - 1) }
-  }
-
-  /// Whether they are exactly between `value`, which they are near, and a neighbour: then their odd factors are those of that place.
-  @inline(__always)
-  func areHalfWay<F: BinaryFloatingPoint>(from value: F) -> Bool {
-    guard value.ulp > 1, point >= count else { return false }
-    let significand = UInt64(value.significandBitPattern) | 1 << F.significandBitCount
-    var odd = digits >> digits.trailingZeroBitCount
-    for _ in count..<point {
-      guard odd < 4 * significand else { return false }
-      odd *= 5
-    }
-    // Below a power of two the neighbour is nearer.
-    return odd == 2 * significand + 1 || odd == (value.significandBitPattern == 0 ? 4 : 2) * significand - 1
   }
 }
 

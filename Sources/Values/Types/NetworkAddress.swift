@@ -52,25 +52,27 @@ struct NetworkAddress: Equatable {
   }
 
   func value(_ arena: Arena) -> Value {
-    var bytes = beginning(network, bits)
+    var bytes = ByteBuffer(capacity: 34)
+    begin(network, bits, in: &bytes)
     append(address, to: &bytes)
-    return Value(arena.copy(bytes))
+    return Value(bytes.copied(into: arena))
   }
 
   /// What the values of this family begin with that have a network and a length of prefix.
   func beginning(_ network: UInt128, _ bits: Int) -> [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(34)
-    bytes.append(isV6 ? 6 : 4)
-    append(network, to: &bytes)
-    bytes.append(UInt8(bits))
-    return bytes
+    var bytes = ByteBuffer(capacity: 18)
+    begin(network, bits, in: &bytes)
+    return bytes.array
   }
 
-  private func append(_ number: UInt128, to bytes: inout [UInt8]) {
-    for shift in stride(from: width - 8, through: 0, by: -8) {
-      bytes.append(UInt8(truncatingIfNeeded: number >> UInt128(shift)))
-    }
+  private func begin(_ network: UInt128, _ bits: Int, in bytes: inout ByteBuffer) {
+    bytes.append(isV6 ? 6 as UInt8 : 4)
+    append(network, to: &bytes)
+    bytes.append(UInt8(bits))
+  }
+
+  private func append(_ number: UInt128, to bytes: inout ByteBuffer) {
+    if isV6 { bytes.append(big: number) } else { bytes.append(big: UInt32(truncatingIfNeeded: number)) }
   }
 
   /// How long the value is that begins a key; 0 for what is none.
@@ -299,9 +301,7 @@ struct NetworkAddress: Equatable {
     buffer.append(UInt8(bits))
     buffer.append(isCidr ? 1 as UInt8 : 0)
     buffer.append(UInt8(width / 8))
-    var bytes: [UInt8] = []
-    append(address, to: &bytes)
-    for byte in bytes { buffer.append(byte) }
+    append(address, to: &buffer)
   }
 
   static func decode(_ bytes: Bytes, isCidr: Bool) throws(SQLError) -> NetworkAddress {

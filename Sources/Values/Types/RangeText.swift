@@ -71,6 +71,7 @@ enum RangeText {
     guard at < text.count else { throw unfinished() }
     if stops(text[at]) { return nil }
     var out: [UInt8] = []
+    out.reserveCapacity(32)
     var inQuotes = false
     while true {
       guard at < text.count else { throw unfinished() }

@@ -67,6 +67,31 @@ import Values
     }
   }
 
+  /// Below 2^53, or 2^24, no digits that lie half way are the fewest, and Swift's are PostgreSQL's.
+  @Test func floatsHaveTheFewestDigits() throws {
+    var dice = Dice(seed: seed)
+    func digits(_ text: String) -> String {
+      let all = text.prefix { $0 != "e" }.filter(\.isNumber).drop { $0 == "0" }
+      return String(all.reversed().drop { $0 == "0" }.reversed())
+    }
+    func check<F: BinaryFloatingPoint & LosslessStringConvertible>(_ number: F, _ type: TypeID) throws {
+      let text = try TypeCodec.string(Value(Double(number)), type)
+      #expect(F(text) == number, "seed \(seed): \(text)")
+      if number.ulp <= 1 { #expect(digits(text) == digits(number.description), "seed \(seed): \(number)") }
+    }
+    for exponent in -70...80 {
+      let power = Double(sign: .plus, exponent: exponent, significand: 1)
+      let others = (0..<100).map { _ -> Double in
+        let zeros: Int = dice.below(52)
+        return Double(bitPattern: power.bitPattern | (dice.next() >> (12 + zeros)) << zeros)
+      }
+      for number in [power, power.nextDown, power.nextUp] + others {
+        try check(-number, .float8)
+        if Float(number).isFinite { try check(Float(number), .float4) }
+      }
+    }
+  }
+
   /// Zeros at its end make a number too long for a word, and leave its digits in binary form as they are.
   @Test func smallNumericsInBinaryAreAsLongOnes() throws {
     var dice = Dice(seed: seed)
