@@ -37,8 +37,8 @@ package final class ReadView {
 
   deinit { close() }
 
-  /// Runs `body`, whose reads of the transaction are those of the view. It must not begin a statement, nor end the
-  /// transaction.
+  /// Runs `body`, whose reads of the transaction are those of the view. A statement that it begins gets no newer
+  /// snapshot. It must not end the transaction.
   package func reading<T, E>(_ body: () throws(E) -> T) throws(E) -> T {
     precondition(isOpen)
     let outside = transaction.exchange(hold, view: sequence)

@@ -74,6 +74,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   @safe @exclusivity(unchecked) var openCursors: [Unmanaged<TransactionCursor>] = unsafe []
   /// See ReadView.swift.
   var openViews = 0
+  /// While `hold` is that of a `ReadView`, which releases it.
+  private var isHoldLent = false
   /// Whether the certifier will want to know what was read and written.
   @exclusivity(unchecked) private(set) var isTracked = false
   /// Whether reads go to the footprint: for the certifier, or so that the snapshot can be moved.
@@ -179,7 +181,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
       _ = try manager.takeSnapshot(self)
       return
     }
-    guard isolation == .readCommitted else { return }
+    guard isolation == .readCommitted, !isHoldLent else { return }
     if hold.version != newestReadable {
       manager.release(hold)
       unsafe self.hold = nil
@@ -289,16 +291,19 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   struct OutsideView {
     var hold: SnapshotHold?
     var view: UInt64?
+    var isHoldLent = false
   }
 
   func exchange(_ hold: SnapshotHold, view: UInt64) -> OutsideView {
-    let outside = unsafe OutsideView(hold: self.hold, view: self.view)
+    let outside = unsafe OutsideView(hold: self.hold, view: self.view, isHoldLent: isHoldLent)
+    isHoldLent = true
     unsafe self.hold = hold
     unsafe self.view = view
     return outside
   }
 
   func restore(_ outside: OutsideView) {
+    isHoldLent = outside.isHoldLent
     unsafe hold = outside.hold
     unsafe view = outside.view
   }
@@ -356,7 +361,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
       unsafe view = nil
       return Aside(outside: outside, hasOwnSnapshot: false)
     }
-    let outside = unsafe OutsideView(hold: own, view: view)
+    let outside = unsafe OutsideView(hold: own, view: view, isHoldLent: isHoldLent)
+    isHoldLent = false
     unsafe hold = retainNewest()
     unsafe view = nil
     return Aside(outside: outside, hasOwnSnapshot: true)

@@ -80,7 +80,7 @@ final class RowStore {
   private(set) var count = 0
   private var capacity = 0
   private var base: UnsafeMutablePointer<Value>
-  let arena = Arena(initialBytes: 1024)
+  private let arena = Arena(initialBytes: 1024)
   /// Bytes that the store may take; beyond it `outOfMemory`.
   var limitBytes: Int
 
@@ -108,6 +108,7 @@ final class RowStore {
   func removeAll() {
     count = 0
     arena.reset()
+    if !longValues.isEmpty { longValues = [] }
     nextCheckBytes = Self.checkStepBytes
   }
 
@@ -144,6 +145,30 @@ final class RowStore {
     capacity *= 2
   }
 
+  /// Long values that rows have, by a hash of some of their bytes. A join gives a document once for each of its partners, and a
+  /// function once for each of its elements: they share one copy.
+  private var longValues: [Value] = []
+  private static let leastSharedBytes = 1024
+
+  @inline(__always)
+  private func kept(_ value: Value) -> Value {
+    value.bytes.count < Self.leastSharedBytes ? value.copied(into: arena) : shared(value)
+  }
+
+  @inline(never)
+  private func shared(_ value: Value) -> Value {
+    guard count > 4 else { return value.copied(into: arena) }
+    if longValues.isEmpty { longValues = Array(repeating: .null, count: 256) }
+    let bytes = value.bytes
+    var hash = ValueOrder.hash(bytes.prefix(32)) &+ UInt64(bytes.count)
+    for quarter in 1...4 { hash = ValueOrder.mix(hash ^ bytes.load(bytes.count * quarter / 4 - 8, as: UInt64.self)) }
+    // Two places for each hash: two values that come in turns must not push each other out.
+    let place = Int(hash % UInt64(longValues.count)) & ~1
+    for known in place...place + 1 where longValues[known].isIdentical(to: value) { return longValues[known] }
+    (longValues[place + 1], longValues[place]) = (longValues[place], value.copied(into: arena))
+    return longValues[place]
+  }
+
   /// Column `column` of row `row`.
   @inline(__always)
   func value(_ row: Int, _ column: Int) -> Value {
@@ -154,14 +179,14 @@ final class RowStore {
   @inline(__always)
   func set(_ row: Int, _ column: Int, _ value: Value) {
     precondition(row < count && column < width)
-    unsafe base[row &* width &+ column] = value.copied(into: arena)
+    unsafe base[row &* width &+ column] = kept(value)
   }
   @inline(__always)
   func append(_ frame: Frame, _ slots: [FrameSlot]) {
     let row = addRow()
     var target = unsafe base + row &* width
     for slot in slots {
-      unsafe target.pointee = frame[slot].copied(into: arena)
+      unsafe target.pointee = kept(frame[slot])
       unsafe target += 1
     }
   }

@@ -18,7 +18,7 @@ final class CommonTable {
   /// What it reads of the queries around, and what was there when its rows were computed.
   private let reads: [FrameSlot]
   let recursions: Set<Int>
-  private var seen: [Datum] = []
+  private lazy var seen = RowStore(width: reads.count, limitBytes: .max)
   let isModification: Bool
 
   init(_ table: PlannedCommonTable, _ state: ExecutionState) throws(SQLError) {
@@ -56,10 +56,12 @@ final class CommonTable {
 
   /// The rows so far, for whoever begins to read them: anew, where the row around is another one.
   func begin() throws(SQLError) -> KeptRows {
-    if !reads.isEmpty {
-      let around = reads.map { Datum(state.frame[$0]) }
-      if around != seen { forget() }
-      seen = around
+    if !reads.isEmpty,
+      seen.count == 0 || reads.indices.contains(where: { !seen.value(0, $0).isIdentical(to: state.frame[reads[$0]]) })
+    {
+      forget()
+      seen.removeAll()
+      seen.append(state.frame, reads)
     }
     if let rows { return rows }
     try StackGuard.check()

@@ -195,14 +195,18 @@ enum KeyConditions {
             subject: subject, conjunct: index, isExact: false))
       case .call(let function, let operands):
         guard let test = TextBeginning(function), isSubject(operands[0]),
-          isCompatible(operands[0].type.id, with: .text),
-          case .bytes(let pattern)? = operands[1].constantValue, case let prefix = test.bytes(pattern), !prefix.isEmpty
+          case let type = SQLType(function.arguments[0] == .bpchar ? .bpchar : .text),
+          isCompatible(operands[0].type.id, with: type.id), case .bytes(let pattern)? = operands[1].constantValue
         else { break }
+        var prefix = test.bytes(pattern)
+        // A pattern sees the blanks that fill a char(n), and keys have none: neither bound may end with one.
+        while type.id == .bpchar, let last = prefix.last, last <= UInt8(ascii: " ") { prefix.removeLast() }
+        guard !prefix.isEmpty else { break }
         found.append(
           KeyCondition(
             kind: .prefix(
-              lower: RangeBound(expression: .constant(.bytes(prefix), .text), inclusive: true),
-              upper: successor(prefix).map { RangeBound(expression: .constant(.bytes($0), .text), inclusive: false) }),
+              lower: RangeBound(expression: .constant(.bytes(prefix), type), inclusive: true),
+              upper: successor(prefix).map { RangeBound(expression: .constant(.bytes($0), type), inclusive: false) }),
             subject: operands[0], conjunct: index, isExact: false))
       default: break
       }

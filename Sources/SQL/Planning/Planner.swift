@@ -31,6 +31,8 @@ final class Planner {
   /// `enable_memoize`.
   var mayMemoize = true
   var workMemoryBytes = 0
+  var rowsRead = RowsRead.all
+  var cursorFraction = 1.0
   var pureSubqueries: [Int: Bool] = [:]
   /// By the number of their routine; nil for those that are called.
   var inlinedFunctions: [UInt32: ScalarFunction?] = [:]
@@ -152,7 +154,9 @@ final class Planner {
     let needed = slots(query.columns.map(\.expression))
     let root =
       if case .limit = query.plan { plan(query.plan, needed: needed) } else {
-        withLongColumns(of: query.plan, needed: needed) { plan(query.plan, needed: $0) }
+        forRowsRead(
+          query.plan, needed: needed,
+          otherwise: withLongColumns(of: query.plan, needed: needed) { plan(query.plan, needed: $0) })
       }
     var columns = query.columns
     for index in columns.indices { columns[index].expression = folded(columns[index].expression, for: root.rows) }

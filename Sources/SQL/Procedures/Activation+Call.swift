@@ -27,6 +27,7 @@ extension Activation {
     switch program.body {
     case .steps(let steps):
       let flow = try run(steps)
+      try closeOutputs()
       if case .returned = flow { return }
       let returnsNothing =
         program.returnsSet || !program.outputs.isEmpty || program.result.id == .void || program.descriptor == nil
@@ -34,6 +35,12 @@ extension Activation {
       guard returnsNothing else { throw withoutReturn() }
     case .statements(let statements): try run(statements)
     }
+  }
+
+  /// Before what OUT parameters hold is read.
+  func closeOutputs() throws(SQLError) {
+    guard memory.mayHaveOpenArrays else { return }
+    for variable in program.outputs { if case .slot(let slot) = variable.place { try closeArray(slot) } }
   }
 
   func withoutReturn() -> SQLError {
@@ -66,7 +73,7 @@ extension Activation {
       switch statement {
       case .query, .insert, .update, .delete, .merge: break
       default:
-        try session.innerUtility(prepared, statement, data, isVolatile: program.isVolatile)
+        try session.innerUtility(prepared, statement, data(piece), isVolatile: program.isVolatile)
         renew()
         continue
       }

@@ -5,13 +5,25 @@ internal import Values
 extension Activation {
   /// A row as a value of a composite type: field by field. What is too much is left out, what is missing is null.
   func composite(_ row: [Value], _ types: [SQLType], _ wanted: SQLType) throws(SQLError) -> Value {
-    let attributes = try attributes(of: wanted)
-    var fields: [Value] = []
-    for (index, attribute) in attributes.enumerated() {
-      fields.append(index < row.count ? try convert(row[index], types[index], attribute.type) : .null)
+    let own = try fieldTypes(of: wanted)
+    let fields = try own.indices.map { (index) throws(SQLError) in
+      index < row.count ? try convert(row[index], types[index], own[index]) : .null
     }
-    let value = try TypeCodec.makeRecord(fields, attributes.map(\.type), evaluator.arena)
+    let value = try TypeCodec.makeRecord(fields, own, evaluator.arena)
     return wanted.domain == 0 ? value : try convert(value, wanted.base, wanted)
+  }
+
+  /// Whether columns of these types are the fields of a composite type as they are.
+  func isRow(_ types: [SQLType], of type: SQLType) throws(SQLError) -> Bool {
+    try types == fieldTypes(of: type) && type.domain == 0
+  }
+
+  private func fieldTypes(of type: SQLType) throws(SQLError) -> [SQLType] {
+    let epoch = session.routineEpoch.number
+    if let lastFields, lastFields.epoch == epoch, lastFields.of == type.id { return lastFields.types }
+    let types = try attributes(of: type).map(\.type)
+    lastFields = (epoch, type.id, types)
+    return types
   }
 
   private func attributes(of type: SQLType) throws(SQLError) -> [Attribute] {
@@ -71,10 +83,8 @@ extension Activation {
       throw SQLError(.undefinedColumn, "record \"\(variable.name)\" has no field \"\(name)\"")
     }
     let view = old.isNull ? nil : try RecordView(old.bytes)
-    var fields: [Value] = []
-    for index in attributes.indices { fields.append(try view?.value(index) ?? .null) }
-    fields[place] = try put(value, type, at: rest, in: fields[place], attributes[place].type, target)
-    return try TypeCodec.makeRecord(fields, attributes.map(\.type), evaluator.arena)
+    let new = try put(value, type, at: rest, in: view?.value(place) ?? .null, attributes[place].type, target)
+    return try TypeCodec.record(old, with: new, at: place, attributes.map(\.type), evaluator.arena)
   }
 
   /// Of a jsonb or an hstore.
@@ -109,23 +119,31 @@ extension Activation {
       throw SQLError(
         .datatypeMismatch, "cannot subscript type \(wanted.description) because it does not support subscripting")
     }
-    let arguments = ValueBuffer(subscripts.count + 2)
-    arguments[0] = old
+    let places = try places(subscripts)
+    let present = try ArrayFunctions.element(of: old, at: places)
+    let new = try put(value, type, at: rest, in: present, SQLType(element, modifier: wanted.modifier), target)
+    return try ArrayAssignment.putting(new, at: places, in: old, of: element, evaluator.arena)
+  }
+
+  /// The same where the array is what the target begins with: it is not copied.
+  func put(
+    _ value: Value, _ type: SQLType, at subscripts: [Piece], in array: ArrayVariable, _ wanted: SQLType,
+    _ target: Step.Target
+  ) throws(SQLError) {
+    let (places, rest) = (try places(subscripts), target.parts.dropFirst())
+    let present = rest.isEmpty ? .null : unsafe try array.value(at: places, &evaluator.context)
+    let new = try put(value, type, at: rest, in: present, SQLType(array.element, modifier: wanted.modifier), target)
+    unsafe try array.put(new, at: .subscripts(places), &evaluator.context)
+  }
+
+  /// The values of subscripts; they live until the step is done.
+  private func places(_ subscripts: [Piece]) throws(SQLError) -> Arguments {
+    let places = unsafe evaluator.arena.allocate(subscripts.count * MemoryLayout<Value>.stride)
+      .bindMemory(to: Value.self, capacity: subscripts.count)
     for (index, piece) in subscripts.enumerated() {
-      let (place, placeType) = try self.value(piece)
-      arguments[index + 1] = try convert(place, placeType, .int4)
+      let (place, type) = try value(piece)
+      unsafe places[index] = try convert(place, type, .int4)
     }
-    let own = SQLType(element, modifier: wanted.modifier)
-    var present = Value.null
-    if !rest.isEmpty, !old.isNull {
-      let view = try ArrayView(old.bytes)
-      let places = (0..<subscripts.count).map { arguments[$0 + 1] }
-      if !places.contains(where: \.isNull), let offset = view.offset(places.map { Int($0.int) }) {
-        present = try view.value(offset)
-      }
-    }
-    arguments[subscripts.count + 1] = try put(value, type, at: rest, in: present, own, target)
-    let function = ArrayAssignment.element(wanted.id, element, subscripts: subscripts.count)
-    return unsafe try function.body(arguments.arguments, &evaluator.context)
+    return unsafe Arguments(places, count: subscripts.count)
   }
 }

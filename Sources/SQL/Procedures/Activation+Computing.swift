@@ -42,6 +42,15 @@ extension Activation {
     return made
   }
 
+  /// The program that all of a loop's steps are while its records keep their columns, if it changes nothing but variables.
+  func computation(ofLoop steps: Steps) -> Computation? {
+    guard steps.parts.count == 1, case .computing(let computing) = steps.parts[0],
+      case let parts = made(computing).parts,
+      parts.count == 1, case .program(let computation, _) = parts[0], !computation.callsRoutines
+    else { return nil }
+    return computation
+  }
+
   /// All of these steps as one program; nil if they are more than that.
   func computation(of steps: [Step]) -> Computation? {
     begin()
@@ -78,7 +87,7 @@ extension Activation {
   /// RETURN of a trigger's record: NEW of a DELETE and OLD of an INSERT are NULL.
   func give(_ record: Int) { if !isNull(record) { returnedRecord = record } }
 
-  private func run(_ computation: Computation) throws(SQLError) -> Flow {
+  func run(_ computation: Computation) throws(SQLError) -> Flow {
     switch try end(of: computation) {
     case nil: return .on
     case .leave(let isExit, let label)?: return isExit ? .exit(label) : .next(label)
@@ -119,7 +128,7 @@ private struct ComputationMaker {
     var rounds: [Int] = []
   }
   private let activation: Activation
-  private var compiler = ComputationCompiler()
+  private var compiler: ComputationCompiler
   /// The steps that were begun, and those of them that the list itself has.
   private var steps: [Step] = []
   private var whole: [Step] = []
@@ -127,7 +136,10 @@ private struct ComputationMaker {
   private var loops: [Loop] = []
   private var callsRoutines = false
 
-  init(_ activation: Activation) { self.activation = activation }
+  init(_ activation: Activation) {
+    self.activation = activation
+    compiler = ComputationCompiler(variableTypes: activation.program.slotTypes)
+  }
 
   /// Why a step has to be run by itself.
   private struct NotComputed: Error {}
@@ -170,6 +182,9 @@ private struct ComputationMaker {
     compiler.begin(step: number)
     switch step.kind {
     case .nothing: break
+    case .block(let block):
+      try add(block.initial)
+      try add(block.steps)
     case .declare(let variable, let piece):
       let (slot, type) = try place(Step.Target(place: .variable(variable)))
       try compiler.store(piece.map { try value($0, type) } ?? .constant(.null, type), in: slot)
@@ -214,12 +229,30 @@ private struct ComputationMaker {
     if case .field(let record, _) = target.place {
       try compiler.store(.bool(true), in: activation.shape(record).assignedSlot)
     }
-    guard let part = target.parts.first else { return try compiler.store(value(piece, type), in: slot) }
-    guard case .element(let places) = part, type.isArray, type.domain == 0, let element = type.element else {
-      throw NotComputed()
+    let array = target.array(slot, type)
+    switch target.parts.first {
+    case nil:
+      let new = try value(piece, type)
+      if let addition = array?.addition(giving: new) {
+        try compiler.perform(addition)
+      } else {
+        try compiler.store(new, in: slot)
+      }
+    case .element(let places)?:
+      guard let array else { throw NotComputed() }
+      let new = try value(piece, SQLType(array.element, modifier: type.modifier))
+      try compiler.perform(array.assignment(of: new, at: places.map { try value($0, .int4) }))
+    case .field(let name)?:
+      guard type.domain == 0, let attributes = TypeScope.attributes(type.id),
+        let place = attributes.firstIndex(where: { $0.name == name })
+      else { throw NotComputed() }
+      let types = attributes.map(\.type)
+      let change = ScalarFunction("set_field", [type.id, types[place].id], returns: type.id, strict: false) {
+        (a, c) throws(SQLError) in try TypeCodec.record(a[0], with: a[1], at: place, types, c.arena)
+      }
+      let arguments = [TypedExpression(.parameter(slot + 1), type), try value(piece, types[place])]
+      try compiler.store(TypedExpression(.call(change, arguments), type), in: slot)
     }
-    let new = try value(piece, SQLType(element, modifier: type.modifier))
-    try compiler.store(new, at: places.map { try value($0, .int4) }, in: slot, of: type)
   }
 
   /// The slot that a target is, or has the element of, and its type.
@@ -317,7 +350,7 @@ private struct ComputationMaker {
 
 extension SQLType {
   /// Whether its values are values of `wanted` as they are.
-  fileprivate func isPlain(_ wanted: SQLType) -> Bool {
+  func isPlain(_ wanted: SQLType) -> Bool {
     id == wanted.id && domain == wanted.domain && (wanted.modifier < 0 || modifier == wanted.modifier)
   }
 }

@@ -9,22 +9,25 @@ extension Activation {
   func plan(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind { try kept(piece).kind }
 
   /// The same for one that is evaluated at once.
-  private func begin(_ piece: Piece) throws(SQLError) -> PiecePlan.Kind {
+  func begin(_ piece: Piece) throws(SQLError) -> PiecePlan {
     let plan = try kept(piece)
     if plan.takesSnapshot { try session.beginReading(isVolatile: true) }
-    return plan.kind
+    return plan
   }
 
   private func kept(_ piece: Piece) throws(SQLError) -> PiecePlan {
     let epoch = session.routineEpoch.number
-    for plan in piece.plans where plan.epoch == epoch && areSame(piece.records, plan.shapes) { return plan }
-    let kind: PiecePlan.Kind
-    var takesSnapshot = false
-    do throws(SQLError) { kind = try make(piece, &takesSnapshot) } catch { throw explained(error, piece) }
-    let shapes = piece.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }
-    let plan = PiecePlan(epoch, shapes, kind, takesSnapshot: takesSnapshot)
-    if piece.plans.count >= 8 { piece.plans.removeFirst() }
-    piece.plans.append(plan)
+    let plan: PiecePlan
+    if let known = piece.plans.first(where: { $0.epoch == epoch && areSame(piece.records, $0.shapes) }) {
+      plan = known
+    } else {
+      do throws(SQLError) { plan = try make(piece, epoch) } catch { throw explained(error, piece) }
+      if piece.plans.count >= 8 { piece.plans.removeFirst() }
+      piece.plans.append(plan)
+    }
+    if memory.mayHaveOpenArrays, case .statement = plan.kind {
+      for slot in piece.slots where slot < values.count { try closeArray(slot) }
+    }
     return plan
   }
 
@@ -80,27 +83,35 @@ extension Activation {
     return names
   }
 
-  private func make(_ piece: Piece, _ takesSnapshot: inout Bool) throws(SQLError) -> PiecePlan.Kind {
+  private func make(_ piece: Piece, _ epoch: Int) throws(SQLError) -> PiecePlan {
     let names = names(piece)
+    let shapes = piece.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }
     guard case .expression(let tree) = piece.fragment.content else {
       guard case .statement(let statement) = piece.fragment.content else { preconditionFailure("a piece is SQL") }
-      return .statement(prepared(statement, piece.fragment.text, names))
+      return PiecePlan(epoch, shapes, .statement(prepared(statement, piece, names)))
     }
     let binder = try session.makeBinder(parameterTypes: program.slotTypes)
     guard let bound = try bind(tree, names, binder) else {
       let select = Syntax.Select(targets: [Syntax.Target(expression: tree)])
-      return .statement(prepared(.query(Syntax.Query(body: .select(select))), piece.fragment.text, names))
+      return PiecePlan(epoch, shapes, .statement(prepared(.query(Syntax.Query(body: .select(select))), piece, names)))
     }
-    takesSnapshot = needsSnapshot(bound)
+    func compiled(_ value: TypedExpression) throws(SQLError) -> CompiledExpression {
+      try CompiledExpression(ArrayVariable.readingArrays(value, program.slotTypes))
+    }
     if piece.wanted == nil, bound.type.id == .record || bound.isRow, let fields = binder.fields(of: bound) {
-      var parts: [TypedExpression] = []
-      for field in fields { parts.append(try binder.resolver.settle(field.value).withoutPositions) }
+      var parts: [CompiledExpression] = []
+      for field in fields { parts.append(try compiled(binder.resolver.settle(field.value).withoutPositions)) }
       var isMissable = false
       if case .row(_, let form) = bound.node { isMissable = form.isMissable }
-      return .fields(
-        try compile(parts), names: fields.map(\.name), types: parts.map(\.type), of: bound.type, isMissable: isMissable)
+      let kind = PiecePlan.Kind.fields(
+        parts, names: fields.map(\.name), types: parts.map(\.type), of: bound.type, isMissable: isMissable)
+      return PiecePlan(epoch, shapes, kind, takesSnapshot: needsSnapshot(bound))
     }
-    return .value(try CompiledExpression(try settled(bound, piece.wanted, binder)))
+    let value = try settled(bound, piece.wanted, binder)
+    let addition = piece.assignedArray?.addition(giving: value)
+    return PiecePlan(
+      epoch, shapes, .value(try compiled(addition ?? value)), takesSnapshot: needsSnapshot(bound),
+      isAddition: addition != nil)
   }
 
   /// The expression over the slots that the piece is, as assignment makes a value of `type` of it; nil if it has to run as a
@@ -137,10 +148,11 @@ extension Activation {
   var transitionTables: [String: SetFunction] { program.trigger == nil ? [:] : session.transitionTables }
 
   private func prepared(
-    _ statement: Syntax.Statement, _ text: String, _ names: VariableNames
+    _ statement: Syntax.Statement, _ piece: Piece, _ names: VariableNames
   ) -> PreparedStatement {
-    let prepared = PreparedStatement(text: text, statement: statement, position: 0, parameterTypes: program.slotTypes)
-    prepared.variables = names
+    let prepared = PreparedStatement(
+      text: piece.fragment.text, statement: statement, position: 0, parameterTypes: program.slotTypes)
+    (prepared.variables, prepared.rowsRead) = (names, piece.rowsRead)
     prepared.transitions = transitionTables
     return prepared
   }
@@ -174,8 +186,10 @@ extension Activation {
   // MARK: Values
 
   /// The value of an expression; it lives until the step is done.
-  func value(_ piece: Piece) throws(SQLError) -> (value: Value, type: SQLType) {
-    switch try begin(piece) {
+  func value(_ piece: Piece) throws(SQLError) -> (value: Value, type: SQLType) { try value(piece, begin(piece)) }
+
+  func value(_ piece: Piece, _ plan: PiecePlan) throws(SQLError) -> (value: Value, type: SQLType) {
+    switch plan.kind {
     case .value(let expression):
       return (unsafe try expression.evaluate(row: values.pointer, &evaluator.context), expression.type)
     case .fields(let parts, let names, let types, let type, let isMissable):
@@ -210,7 +224,7 @@ extension Activation {
 
   /// Whether a condition is true: neither false nor null.
   func holds(_ piece: Piece) throws(SQLError) -> Bool {
-    if case .value(let expression) = try begin(piece) {
+    if case .value(let expression) = try begin(piece).kind {
       return unsafe try expression.evaluate(row: values.pointer, &evaluator.context).isTrue
     }
     return try value(piece).value.isTrue
@@ -218,7 +232,7 @@ extension Activation {
 
   /// The value of a record as its fields; for a scalar that, as the only one.
   func row(_ piece: Piece) throws(SQLError) -> RecordFields? {
-    switch try begin(piece) {
+    switch try begin(piece).kind {
     case .fields(let parts, let names, let types, let type, let isMissable):
       var values: [Value] = []
       for part in parts { unsafe values.append(try part.evaluate(row: self.values.pointer, &evaluator.context)) }
@@ -279,22 +293,20 @@ extension Activation {
     let runner = try session.innerRunner(prepared, for: .lent(values), isVolatile: program.isVolatile)
     let memory = ProcessMemory.takenByThread
     defer { session.noteMemory(of: prepared, since: memory) }
-    guard runner.canBeStepped else {
-      _ = unsafe try runner.run(session, [], lending: values, row)
-      return runner.columns
-    }
-    defer { runner.close() }
-    try runner.open(session, [], lending: values)
-    var count = 0
-    while count < limit, try runner.next() {
-      count += 1
-      try unsafe row(runner.output.buffer)
-    }
+    _ = unsafe try runner.run(session, [], lending: values, atMost: limit, row)
     return runner.columns
   }
 
-  /// All variables as they are now, for a query that goes on while they change.
-  var data: [Datum] { (0..<values.count).map { Datum(values[$0]) } }
+  /// The variables that a piece names as they are now, for a query that goes on while they change. The others are null.
+  func data(_ piece: Piece) -> [Datum] {
+    var data = [Datum](repeating: .null, count: values.count)
+    for slot in piece.slots where slot < values.count { data[slot] = Datum(values[slot]) }
+    for record in piece.records where record < shapes.count {
+      guard let shape = shapes[record] else { continue }
+      for slot in shape.base..<shape.assignedSlot { data[slot] = Datum(values[slot]) }
+    }
+    return data
+  }
 }
 
 extension Resolver {

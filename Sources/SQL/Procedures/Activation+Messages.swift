@@ -12,6 +12,11 @@ extension Activation {
       }
       throw error
     }
+    if raise.level != .exception, step.options.isEmpty, session.severity(of: raise.level) == nil {
+      // Nobody hears it, but its arguments may fail or write.
+      for argument in step.arguments { _ = try value(argument) }
+      return
+    }
     var message = try raise.format.map { (format) throws(SQLError) in try filled(format, step.arguments) }
     var state = SQLState(rawValue: raise.level == .exception ? "P0001" : raise.level == .warning ? "01000" : "00000")
     switch raise.condition {

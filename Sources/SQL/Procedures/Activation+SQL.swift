@@ -8,8 +8,8 @@ extension Activation {
 
   func sql(_ piece: Piece, _ into: Step.IntoStep?) throws(SQLError) {
     guard case .statement(let prepared) = try plan(piece), let statement = prepared.statement else { return }
-    if into != nil, !Activation.isOverRows(statement) { return try execute(prepared, data, into) }
-    try run(prepared, statement, into, text: piece.fragment.text)
+    if into != nil, !Activation.isOverRows(statement) { return try execute(prepared, data(piece), into) }
+    try run(prepared, statement, into, text: piece.fragment.text, Activation.isOverRows(statement) ? nil : data(piece))
   }
 
   private static func isOverRows(_ statement: Syntax.Statement) -> Bool {
@@ -26,7 +26,7 @@ extension Activation {
     do throws(SQLError) {
       guard Activation.isOverRows(statement) else {
         guard into == nil else { throw SQLError(.syntaxError, "INTO used with a command that cannot return data") }
-        if let tag = try session.innerUtility(prepared, statement, arguments ?? data, isVolatile: program.isVolatile) {
+        if let tag = try session.innerUtility(prepared, statement, arguments ?? [], isVolatile: program.isVolatile) {
           countRows(in: tag)
         }
         return renew()
@@ -104,17 +104,12 @@ extension Activation {
     }
     let lent = arguments == nil ? values : nil
     // EXECUTE runs to the end, and counts all rows.
-    if isQuery, !isDynamic, runner.canBeStepped {
-      defer { runner.close() }
-      try runner.open(session, arguments ?? [], lending: lent)
-      while count < (into.isStrict ? 2 : 1), try runner.next() { try unsafe take(runner.output.buffer) }
-    } else {
-      _ = unsafe try runner.run(session, arguments ?? [], lending: lent, take)
-    }
+    _ = unsafe try runner.run(
+      session, arguments ?? [], lending: lent, atMost: isDynamic ? .max : into.isStrict ? 2 : 1, take)
     if count == 0, into.isStrict { throw SQLError(SQLState(rawValue: "P0002"), "query returned no rows") }
     rowCount = Int64(isDynamic ? count : min(count, 1))
-    let names = runner.columns.map(\.name)
-    unsafe try assignRow(into.targets, count > 0 ? first.buffer : nil, names, runner.columns.map(\.type))
+    let (names, types) = runner.heading
+    unsafe try assignRow(into.targets, count > 0 ? first.buffer : nil, names, types)
   }
 
   func perform(_ piece: Piece) throws(SQLError) {
@@ -128,27 +123,21 @@ extension Activation {
   }
 
   /// CALL: what the procedure's OUT parameters hold goes back into the variables that were given.
-  func call(_ call: Syntax.Call, _ arguments: [(value: Piece, target: Step.Target?)]) throws(SQLError) {
-    let binder = try session.makeBinder()
-    var given: [TypedExpression] = []
-    var computed: [Value?] = []
-    for (written, argument) in zip(call.call.arguments, arguments) {
-      switch written.value.kind {
-      case .null, .string:
-        // It has the type of its parameter.
-        given.append(try binder.bind(written.value, Scope(parent: nil), .parameters))
-        computed.append(nil)
-      default:
-        let (value, type) = try value(argument.value)
-        given.append(.constant(.null, type))
-        computed.append(value)
+  func call(_ step: CallStep) throws(SQLError) {
+    let arguments = step.arguments
+    let computed = try arguments.indices.map { (index) throws(SQLError) -> (value: Value, type: SQLType)? in
+      switch step.call.arguments[index].value.kind {
+      // It has the type of its parameter.
+      case .null, .string: nil
+      default: try value(arguments[index].value)
       }
     }
-    let bound = try binder.procedure(call.call, given)
+    let bound = try procedure(step, computed.map { $0?.type })
     let inputs = ValueBuffer(bound.arguments.count)
     for (index, argument) in bound.arguments.enumerated() {
-      if case .given(let place)? = bound.arrangement.inputs.dropFirst(index).first, let value = computed[place] {
-        inputs[index] = try convert(value, given[place].type, argument.type)
+      if case .given(let place)? = bound.arrangement.inputs.dropFirst(index).first, let (value, type) = computed[place]
+      {
+        inputs[index] = try convert(value, type, argument.type)
       } else {
         let compiled = try CompiledExpression(argument.withoutPositions)
         defer { withExtendedLifetime(compiled) {} }
@@ -168,6 +157,22 @@ extension Activation {
       }
       try assign(target, row.values[output], row.types[output])
     }
+  }
+
+  /// - Parameter types: of the arguments; nil for a literal.
+  private func procedure(_ step: CallStep, _ types: [SQLType?]) throws(SQLError) -> BoundCall {
+    // The epoch goes by the catalog that was looked at last.
+    _ = try session.catalog()
+    let now = CallStep.Circumstances(
+      epoch: session.routineEpoch.number, settings: session.settings.meaning, types: types)
+    if let last = step.last, last.circumstances == now { return last.bound }
+    let binder = try session.makeBinder()
+    let given = try zip(step.call.arguments, types).map { (written, type) throws(SQLError) -> TypedExpression in
+      if let type { .constant(.null, type) } else { try binder.bind(written.value, Scope(parent: nil), .parameters) }
+    }
+    let bound = try binder.procedure(step.call, given)
+    step.last = binder.mayPass ? nil : (now, bound)
+    return bound
   }
 
   // MARK: EXECUTE
@@ -267,7 +272,7 @@ extension Activation {
       guard case .statement(let prepared) = try plan(piece) else { preconditionFailure("a query is a statement") }
       switch prepared.statement {
       case .explain?, .show?:
-        let answer = try session.answer(of: prepared, data, isVolatile: program.isVolatile)
+        let answer = try session.answer(of: prepared, data(piece), isVolatile: program.isVolatile)
         return (answer ?? prepared, answer == nil ? nil : [])
       default: return (prepared, nil)
       }
@@ -281,6 +286,10 @@ extension Activation {
     }
   }
 
+  private func data(_ source: Step.SourcePiece) -> [Datum] {
+    if case .query(let piece) = source { data(piece) } else { [] }
+  }
+
   /// The rows of a query, computed as they are asked for where that is possible.
   func rows(_ source: Step.SourcePiece) throws(SQLError) -> (CursorRows, [ColumnDescription]) {
     let (statement, arguments) = try prepared(source)
@@ -289,7 +298,7 @@ extension Activation {
     guard runner.returnsRows else {
       throw SQLError(SQLState(rawValue: "42P11"), "cannot open a command that returns no rows as cursor")
     }
-    return (try session.rows(of: runner, arguments ?? data, keeps: false), runner.columns)
+    return (try session.rows(of: runner, arguments ?? data(source), keeps: false), runner.columns)
   }
 
   // MARK: Cursors
@@ -330,7 +339,7 @@ extension Activation {
     let canScroll = isScrollable ?? cursor.declaration?.isScrollable ?? true
     let opened = SQL.Cursor(
       name: name, statement: statement.statement ?? .checkpoint, text: statement.text, isScrollable: canScroll,
-      isHeld: false, rows: try session.rows(of: runner, given ?? data, keeps: true),
+      isHeld: false, rows: try session.rows(of: runner, given ?? data(source), keeps: true),
       columns: runner.columns.dropLast(target?.names.count ?? 0))
     opened.target = target
     opened.depth = session.savepoints.count
@@ -340,6 +349,7 @@ extension Activation {
   func fetch(_ cursor: Step.Cursor, _ direction: Step.DirectionStep, _ into: Step.IntoStep?) throws(SQLError) {
     let name = try self.name(of: cursor)
     guard let opened = session.cursors[name] else { throw SQLSession.noCursor(Syntax.Name(name)) }
+    guard !opened.rows.isRunning else { throw SQLError(.objectNotInState, "portal \"\(name)\" cannot be run") }
     func number(_ piece: Piece?) throws(SQLError) -> Int {
       guard let piece else { return 1 }
       guard let number = try integer(piece) else {
@@ -360,6 +370,8 @@ extension Activation {
       case .allForward: .forward(nil)
       case .allBackward: .backward(nil)
       }
+    // Else a function of the cursor's query would do it, and take the cursor's snapshot for that of this one's caller.
+    session.stepAside()
     let last = ValueBuffer(opened.columns.count)
     let count = try opened.move(way) { (row) throws(SQLError) in
       guard into != nil else { return }
@@ -368,7 +380,7 @@ extension Activation {
     rowCount = Int64(count)
     setFound(count > 0)
     guard let into else { return }
-    let types = opened.columns.map(\.type)
-    unsafe try assignRow(into.targets, count > 0 ? last.buffer : nil, opened.columns.map(\.name), types)
+    let (names, types) = opened.heading
+    unsafe try assignRow(into.targets, count > 0 ? last.buffer : nil, names, types)
   }
 }

@@ -71,10 +71,10 @@ extension Activation {
     case .giveQuery(let source): try giveQuery(source)
     case .raise(let raise): try self.raise(raise)
     case .check(let condition, let message):
-      guard session.setting("plpgsql.check_asserts") != "off", !(try holds(condition)) else { break }
+      guard session.settings.frequent.checksAsserts, !(try holds(condition)) else { break }
       throw SQLError(.assertFailure, try message.flatMap { (m) throws(SQLError) in try text(m) } ?? "assertion failed")
     case .sql(let piece, let into): try sql(piece, into)
-    case .call(let call, let arguments): try self.call(call, arguments)
+    case .call(let call): try self.call(call)
     case .perform(let piece): try perform(piece)
     case .execute(let dynamic, let into): try execute(dynamic, into)
     case .diagnostics(let isStacked, let items): try diagnostics(isStacked: isStacked, items)
@@ -83,6 +83,9 @@ extension Activation {
     case .fetch(let cursor, let direction, let into): try fetch(cursor, direction, into)
     case .close(let cursor):
       let name = try self.name(of: cursor)
+      guard session.cursors[name]?.rows.isRunning != true else {
+        throw SQLError(SQLState(rawValue: "24000"), "cannot drop active portal \"\(name)\"")
+      }
       guard session.cursors.removeValue(forKey: name) != nil else { throw SQLSession.noCursor(Syntax.Name(name)) }
     case .end(let commits, let chains):
       try session.terminate(commits: commits, chains: chains)
@@ -99,8 +102,9 @@ extension Activation {
       if row.types.count == 1, row.names[0] == "?column?" { return try assign(target, row.values[0], row.types[0]) }
       return try assign(record, row)
     }
-    let (value, type) = try self.value(piece)
-    try assign(target, value, type)
+    let plan = try begin(piece)
+    let (value, type) = try self.value(piece, plan)
+    if !plan.isAddition { try assign(target, value, type) }
   }
 
   private func declare(_ variable: Variable, _ piece: Piece?) throws(SQLError) {
@@ -176,10 +180,18 @@ extension Activation {
   // MARK: Loops
 
   /// One round of a loop; nil if there may be another.
-  private func round(_ label: String?, _ steps: Steps) throws(SQLError) -> Flow? {
+  ///
+  /// - Parameter computation: what the steps are, where that is known.
+  private func round(_ label: String?, _ steps: Steps, as computation: Computation? = nil) throws(SQLError) -> Flow? {
     try session.checkInterrupt()
-    evaluator.arena.reset()
-    switch try run(steps) {
+    let flow: Flow
+    if let computation {
+      flow = try run(computation)
+    } else {
+      evaluator.arena.reset()
+      flow = try run(steps)
+    }
+    switch flow {
     case .on, .next(nil): return nil
     case .next(let other): return other == label ? nil : .next(other)
     case .exit(nil): return .on
@@ -237,11 +249,28 @@ extension Activation {
     let types = columns.map(\.type)
     var count = 0
     defer { setFound(count > 0) }
+    // Steps that only compute leave records their columns, and names their meanings.
+    var (computation, shape): (Computation?, RecordShape?) = (nil, nil)
+    let settings = session.settings.generation
     while let row = try rows.row((cursor?.position ?? count) + 1) {
       count += 1
       cursor?.position += 1
-      unsafe try assignRow(targets, UnsafeBufferPointer(start: row.pointer, count: types.count), names, types)
-      if let flow = try round(label, steps) { return flow }
+      if settings != session.settings.generation { (computation, shape) = (nil, nil) }
+      if let shape {
+        store(row.arguments[0..<types.count], in: shape)
+      } else {
+        unsafe try assignRow(targets, UnsafeBufferPointer(start: row.pointer, count: types.count), names, types)
+      }
+      if count == 1, let whole = self.computation(ofLoop: steps) {
+        computation = whole
+        if targets.count == 1, case .variable(let variable) = targets[0].place,
+          case .record(let record) = variable.place,
+          shapes[record]?.types == types
+        {
+          shape = shapes[record]
+        }
+      }
+      if let flow = try round(label, steps, as: computation) { return flow }
     }
     if count == 0 { unsafe try assignRow(targets, nil, names, types) }
     return .on
@@ -285,8 +314,15 @@ extension Activation {
       setFound(place > 0)
       withExtendedLifetime(kept) {}
     }
+    var (slot, computation): (Int?, Computation?) = (nil, nil)
+    if slice == 0, targets.count == 1, let (own, variable) = targets[0].scalar, view.count > 0 {
+      if variable.type == SQLType(element), !variable.isNotNull { slot = own }
+      computation = self.computation(ofLoop: steps)
+    }
     while place < view.count {
-      if slice == 0, targets.count > 1 {
+      if let slot {
+        store(slot, try view.value(place))
+      } else if slice == 0, targets.count > 1 {
         try assign(fieldsOf: view.value(place), SQLType(element), to: targets)
       } else if slice == 0 {
         try assign(targets[0], try view.value(place), SQLType(element))
@@ -300,7 +336,7 @@ extension Activation {
         try assign(targets[0], part, type)
       }
       place += width
-      if let flow = try round(label, steps) { return flow }
+      if let flow = try round(label, steps, as: computation) { return flow }
     }
     return .on
   }
@@ -334,6 +370,7 @@ extension Activation {
 
   private func giveNext(_ piece: Piece?) throws(SQLError) {
     guard let piece else {
+      try closeOutputs()
       var (values, types): ([Value], [SQLType]) = ([], [])
       for variable in program.outputs {
         guard case .slot(let slot) = variable.place else { continue }
@@ -395,20 +432,16 @@ extension Activation {
 
   private func giveQuery(_ source: Step.SourcePiece) throws(SQLError) {
     let prepared = try self.prepared(source)
-    var types: [SQLType]?
-    var names: [String] = []
     var count: Int64 = 0
     let runner = try session.innerRunner(
       prepared.statement, for: prepared.arguments.map { .given($0) } ?? .lent(values), isVolatile: program.isVolatile)
     try checkColumns(runner.columns)
+    let (names, types) = runner.heading
+    let plain = !program.givesAnyRecord && zip(types, program.columns).allSatisfy { $0.isPlain($1.type) } ? rows : nil
     _ = unsafe try runner.run(session, prepared.arguments ?? [], lending: prepared.arguments == nil ? values : nil) {
       (row) throws(SQLError) in
-      if types == nil {
-        types = runner.columns.map(\.type)
-        if program.givesAnyRecord { names = runner.columns.map(\.name) }
-      }
       count += 1
-      try add(unsafe Array(row), types ?? [], names)
+      if let plain { unsafe try plain.add(row) } else { try add(unsafe Array(row), types, names) }
     }
     rowCount = count
     setFound(count > 0)

@@ -14,12 +14,15 @@ final class Activation {
   var program: Program { unsafe owningProgram }
   var session: SQLSession { unsafe owningSession }
   @safe @exclusivity(unchecked) private(set) var values: ValueBuffer
-  private let memory: VariableMemory
+  let memory: VariableMemory
   /// What each record looks like now; nil until it is assigned.
   @safe @exclusivity(unchecked) private(set) var shapes: [RecordShape?]
   let evaluator: EvaluatingSource
   private let state: ExecutionState
   private let scratch = ValueBuffer(1)
+  /// A loop asks for the same in each round.
+  private var lastCast: (from: SQLType, to: SQLType, cast: CompiledExpression)?
+  var lastFields: (epoch: Int, of: TypeID, types: [SQLType])?
 
   // Unsafe: the program has its places.
   @exclusivity(unchecked) private unowned(unsafe) var place = Location.entry
@@ -98,6 +101,9 @@ final class Activation {
 
   func store(_ slot: Int, _ value: Value) { values[slot] = memory.kept(value, in: slot) }
 
+  /// Before a variable is read otherwise than by an expression: see `ArrayVariable`.
+  func closeArray(_ slot: Int) throws(SQLError) { try memory.close(&values[slot], in: slot) }
+
   /// A value that outlives the call: what a trigger's row consists of.
   func lend(_ slot: Int, _ value: Value) { values[slot] = value }
 
@@ -152,9 +158,16 @@ final class Activation {
       let fields = try row(value, from)
       return try composite(fields.values, fields.types, to)
     }
-    let cast = try session.cast(from, to)
+    let cast = try cast(from, to)
     scratch[0] = value
     return unsafe try cast.evaluate(row: scratch.pointer, &evaluator.context)
+  }
+
+  private func cast(_ from: SQLType, _ to: SQLType) throws(SQLError) -> CompiledExpression {
+    if let lastCast, lastCast.from == from, lastCast.to == to { return lastCast.cast }
+    let cast = try session.cast(from, to)
+    if !from.needsCatalog, !to.needsCatalog { lastCast = (from, to, cast) }
+    return cast
   }
 
   private func checkNull(_ variable: Variable, _ value: Value) throws(SQLError) {
@@ -188,6 +201,10 @@ final class Activation {
       lend(shape.assignedSlot, Value(true))
       (slot, wanted) = (shape.base + index, shape.types[index])
     }
+    guard let part = target.parts.first else { return store(slot, try convert(value, type, wanted)) }
+    if case .element(let subscripts) = part, let array = target.array(slot, wanted) {
+      return try put(value, type, at: subscripts, in: array, wanted, target)
+    }
     store(slot, try put(value, type, at: target.parts[...], in: values[slot], wanted, target))
   }
 
@@ -198,6 +215,10 @@ final class Activation {
     if targets.count == 1, case .variable(let variable) = targets[0].place, targets[0].parts.isEmpty {
       if case .record(let record) = variable.place { return unsafe try assignRecord(record, row, names, types) }
       if case .slot(let slot) = variable.place, variable.type.id.isComposite {
+        if let row = unsafe row, let first = row.baseAddress, try isRow(types, of: variable.type) {
+          return store(
+            slot, try TypeCodec.makeRecord(unsafe Arguments(first, count: types.count), types, evaluator.arena))
+        }
         return store(slot, try composite(unsafe row.map { unsafe Array($0) } ?? [], types, variable.type))
       }
     }
@@ -218,10 +239,19 @@ final class Activation {
     _ record: Int, _ row: UnsafeBufferPointer<Value>?, _ names: [String], _ types: [SQLType], of type: SQLType = .record
   ) throws(SQLError) {
     let shape = try setShape(record, names, types, of: type)
+    if let first = unsafe row?.baseAddress, types == shape.types {
+      return store(unsafe Arguments(first, count: types.count), in: shape)
+    }
     for index in shape.types.indices {
       let value = unsafe index < types.count ? row?[index] ?? .null : .null
       store(shape.base + index, index < types.count ? try convert(value, types[index], shape.types[index]) : .null)
     }
+  }
+
+  /// A row whose columns have the types of the record's.
+  func store(_ row: Arguments, in shape: RecordShape) {
+    precondition(row.count == shape.types.count && shape.assignedSlot < values.count)
+    unsafe memory.keep(row, in: shape.assignedSlot, as: values.base + shape.base)
   }
 
   /// The values of a record now; nil where it is NULL.

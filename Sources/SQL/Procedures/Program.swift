@@ -213,6 +213,20 @@ final class Piece {
   let wanted: SQLType?
   /// Made for a catalog, a user and a path, and for the shapes of the records.
   var plans: [PiecePlan] = []
+  /// The array that its value is assigned to.
+  var assignedArray: ArrayVariable?
+  /// The slots of the variables that it may name, records aside.
+  private(set) lazy var slots: [Int] = {
+    var slots = fragment.words.compactMap { $0.hasPrefix("$") ? Int($0.dropFirst()).map { $0 - 1 } : nil }
+    for level in sequence(first: level, next: \.parent) {
+      for (name, variable) in level.variables where fragment.words.contains(name) {
+        if case .slot(let slot) = variable.place { slots.append(slot) }
+      }
+    }
+    return slots.filter { $0 >= 0 }
+  }()
+  /// Of a query.
+  var rowsRead = RowsRead.all
 
   init(_ fragment: Syntax.Fragment, _ level: NameLevel, wanted: SQLType?) {
     self.fragment = fragment
@@ -244,9 +258,11 @@ final class PiecePlan {
   let kind: Kind
   /// Whether it is an expression that takes a snapshot, as a statement does.
   let takesSnapshot: Bool
+  /// Whether it is an expression that changes the piece's `assignedArray`, and has no value.
+  let isAddition: Bool
 
-  init(_ epoch: Int, _ shapes: [RecordShape?], _ kind: Kind, takesSnapshot: Bool) {
-    self.takesSnapshot = takesSnapshot
+  init(_ epoch: Int, _ shapes: [RecordShape?], _ kind: Kind, takesSnapshot: Bool = false, isAddition: Bool = false) {
+    (self.takesSnapshot, self.isAddition) = (takesSnapshot, isAddition)
     self.epoch = epoch
     self.shapes = shapes
     self.kind = kind
@@ -261,7 +277,24 @@ final class RoutineEpoch {
   let searchPath: [String]
   let user: String
   /// The functions that the user may call, by their identity.
-  @safe @exclusivity(unchecked) var callable: [ObjectIdentifier: Callable] = [:]
+  @safe @exclusivity(unchecked) private var callable: [ObjectIdentifier: Callable] = [:]
+  private var polymorphic: [RoutineState.Key: Callable] = [:]
+
+  /// - Parameter types: of a polymorphic function's arguments.
+  subscript(_ routine: Routine, _ types: [SQLType]) -> Callable? {
+    get {
+      let id = ObjectIdentifier(routine)
+      return types.isEmpty ? callable[id] : polymorphic[RoutineState.Key(routine: id, types: types)]
+    }
+    set {
+      let id = ObjectIdentifier(routine)
+      if types.isEmpty {
+        callable[id] = newValue
+      } else {
+        polymorphic[RoutineState.Key(routine: id, types: types)] = newValue
+      }
+    }
+  }
 
   init(number: Int, _ catalog: CatalogSnapshot, _ searchPath: [String], _ user: String) {
     self.number = number

@@ -34,6 +34,11 @@ struct ProgramCompiler {
     Piece(fragment, level, wanted: wanted)
   }
   private func piece(_ fragment: Syntax.Fragment?) -> Piece? { fragment.map { piece($0) } }
+  private func piece(_ query: Syntax.Fragment, reading rows: RowsRead) -> Piece {
+    let piece: Piece = piece(query)
+    piece.rowsRead = rows
+    return piece
+  }
   private func pieces(_ fragments: [Syntax.Fragment]) -> [Piece] { fragments.map { piece($0) } }
 
   private func target(_ target: Syntax.AssignmentTarget) throws(SQLError) -> Step.Target {
@@ -220,7 +225,7 @@ struct ProgramCompiler {
       level.add(variable)
       variables.append(variable)
     }
-    let declaration = CursorDeclaration(variables, piece(query), isScrollable: isScrollable)
+    let declaration = CursorDeclaration(variables, piece(query, reading: .byCursor), isScrollable: isScrollable)
     level = outer
     let variable = makeVariable(name, .scalar(.text))
     cursors[ObjectIdentifier(variable)] = declaration
@@ -275,9 +280,9 @@ struct ProgramCompiler {
     return Steps(steps)
   }
 
-  private func source(_ source: Syntax.Source) -> Step.SourcePiece {
+  private func source(_ source: Syntax.Source, reading rows: RowsRead = .all) -> Step.SourcePiece {
     switch source {
-    case .query(let query): .query(piece(query))
+    case .query(let query): .query(piece(query, reading: rows))
     case .dynamic(let dynamic): .dynamic(self.dynamic(dynamic))
     }
   }
@@ -291,9 +296,10 @@ struct ProgramCompiler {
     case .nothing: return .nothing
     case .assign(let target, let value):
       let place = try self.target(target)
-      var wanted: SQLType?
-      if case .variable(let variable) = place.place, place.parts.isEmpty { wanted = scalarType(variable) }
-      return .assign(place, piece(value, wanted))
+      guard let (slot, variable) = place.scalar else { return .assign(place, piece(value)) }
+      let piece = piece(value, variable.type)
+      piece.assignedArray = ArrayVariable(slot: slot, variable.type, mayOpen: true)
+      return .assign(place, piece)
     case .branch(let branches, let otherwise):
       var compiled: [(condition: Piece, steps: Steps)] = []
       for branch in branches { compiled.append((piece(branch.condition, .bool), try steps(branch.actions))) }
@@ -318,8 +324,10 @@ struct ProgramCompiler {
     case .check(let condition, let message):
       return .check(piece(condition, .bool), message: message.map { piece($0, .text) })
     case .sql(let fragment, let into):
-      if case .statement(.call(let call)) = fragment.content { return .call(call, call.call.arguments.map(argument)) }
-      return .sql(piece(fragment), into: try self.into(into))
+      if case .statement(.call(let call)) = fragment.content {
+        return .call(CallStep(call.call, call.call.arguments.map(argument)))
+      }
+      return .sql(piece(fragment, reading: into?.isStrict == false ? .first : .all), into: try self.into(into))
     case .perform(let fragment): return .perform(piece(fragment))
     case .execute(let dynamic, let into): return .execute(self.dynamic(dynamic), into: try self.into(into))
     case .diagnostics(let isStacked, let items):
@@ -335,7 +343,8 @@ struct ProgramCompiler {
         )
       }
       return .open(
-        cursor, source.map { self.source($0) }, arguments: source == nil ? try arguments(given, cursor) : [],
+        cursor, source.map { self.source($0, reading: .byCursor) },
+        arguments: source == nil ? try arguments(given, cursor) : [],
         isScrollable: isScrollable)
     case .fetch(let path, let direction, let into):
       return .fetch(try cursor(path), self.direction(direction), into: try self.into(into))

@@ -144,6 +144,7 @@ struct ProgramMaker {
       }
       pieces.append(Piece(Syntax.Fragment(content: content, text: text, words: words), level, wanted: nil))
     }
+    if !program.returnsSet, descriptor.result.id != .void { pieces.last?.rowsRead = .first }
     let givesNothing = descriptor.result.id == .void || descriptor.kind == .procedure
     if pieces.isEmpty, !givesNothing {
       throw SQLError(

@@ -112,20 +112,21 @@ extension SQLSession {
   /// Tables that statements of the running trigger's function can read by name.
   var transitionTables: [String: SetFunction] { routines.transitions.last?.tables ?? [:] }
 
+  /// What the client is told a RAISE as; nil where it is not to hear of it.
+  func severity(of level: Syntax.Raise.Level) -> SQLNotice.Severity? {
+    let least = settings.frequent.leastMessage
+    switch level {
+    case .debug: return least <= .debug ? .debug : nil
+    case .log: return nil
+    case .info: return .info
+    case .warning: return least <= .warning ? .warning : nil
+    case .notice, .exception: return least <= .notice ? .notice : nil
+    }
+  }
+
   /// RAISE of anything but an exception.
   func tell(_ level: Syntax.Raise.Level, _ content: SQLError) {
-    let severity: SQLNotice.Severity
-    switch level {
-    case .debug: severity = .debug
-    case .log: return
-    case .info: severity = .info
-    case .warning: severity = .warning
-    case .notice, .exception: severity = .notice
-    }
-    let ranks = ["debug5", "debug4", "debug3", "debug2", "debug1", "log", "notice", "warning", "error"]
-    let least = ranks.firstIndex(of: setting("client_min_messages") ?? "notice") ?? 6
-    let rank = level == .debug ? 4 : level == .warning ? 7 : level == .info ? ranks.count : 6
-    guard rank >= least else { return }
+    guard let severity = severity(of: level) else { return }
     noticesGiven += 1
     notice(SQLNotice(severity, content))
   }
@@ -375,7 +376,7 @@ extension SQLSession {
   }
 
   /// Before a statement of a function: from here on the innermost volatile one under way reads apart from its caller.
-  private func stepAside() {
+  func stepAside() {
     guard case .some(.none) = routines.asides.last, let transaction else { return }
     routines.asides[routines.asides.count - 1] = (transaction, transaction.beginApart())
   }
@@ -446,7 +447,7 @@ extension SQLSession {
         program = known.program
       } else {
         program = try self.program(routine, types: types)
-        if types.isEmpty { epoch.callable[ObjectIdentifier(routine)] = Callable(program) }
+        epoch[routine, types] = Callable(program)
       }
       return try self.activate(
         program,
@@ -461,21 +462,21 @@ extension SQLSession {
 
   /// The function as the user may call it; nil where that is found out within the call.
   @inline(__always)
-  private func callable(_ routine: Routine) throws(SQLError) -> Callable? {
-    if let known = routineEpoch.callable[ObjectIdentifier(routine)] { return known }
-    return try makeCallable(routine)
+  private func callable(_ routine: Routine, _ types: [SQLType]) throws(SQLError) -> Callable? {
+    if let known = routineEpoch[routine, types] { return known }
+    return try makeCallable(routine, types)
   }
 
-  private func makeCallable(_ routine: Routine) throws(SQLError) -> Callable? {
+  private func makeCallable(_ routine: Routine, _ types: [SQLType]) throws(SQLError) -> Callable? {
     // Its own settings say what its names mean.
     if routine.changesSettings { return nil }
     // Constant calls in its body are computed when it is made: it may be one that calls itself.
     try checkDepth()
     try checkExecute(routine.descriptor)
     let epoch = routineEpoch
-    let program = try self.program(routine)
+    let program = try self.program(routine, types: types)
     let callable = Callable(program, ComputedFunction(program, self))
-    epoch.callable[ObjectIdentifier(routine)] = callable
+    epoch[routine, types] = callable
     return callable
   }
 
@@ -486,7 +487,7 @@ extension SQLSession {
     guard !routine.isTrigger else {
       throw SQLError(.featureNotSupported, "trigger functions can only be called as triggers")
     }
-    let known = types.isEmpty ? try callable(routine) : nil
+    let known = try callable(routine, types)
     if let computed = known?.computed, computed.takes(arguments) {
       return try computed.call(arguments, into: arena, self)
     }
@@ -497,7 +498,7 @@ extension SQLSession {
 
   /// The rows of a function that returns a set or a record.
   func rows(of routine: Routine, _ types: [SQLType], _ arguments: Arguments) throws(SQLError) -> KeptRows {
-    let known = types.isEmpty ? routineEpoch.callable[ObjectIdentifier(routine)] : nil
+    let known = routineEpoch[routine, types]
     return try call(routine, types, known, arguments) { (activation) throws(SQLError) in
       if !activation.program.returnsSet { try activation.addRecordResult() }
       return activation.rows ?? self.keptRows(width: activation.program.columns.count)

@@ -1,4 +1,5 @@
 internal import Syntax
+internal import Values
 
 /// A place in a function, as the context of errors tells it.
 final class Location: Sendable {
@@ -47,8 +48,7 @@ final class Step {
     case raise(RaiseStep)
     case check(Piece, message: Piece?)
     case sql(Piece, into: IntoStep?)
-    /// With what each argument is assigned to, where it can be.
-    case call(Syntax.Call, [(value: Piece, target: Target?)])
+    case call(CallStep)
     case perform(Piece)
     case execute(DynamicPiece, into: IntoStep?)
     case diagnostics(isStacked: Bool, [(target: Target, item: String)])
@@ -105,6 +105,20 @@ final class Step {
     }
     let place: Place
     var parts: [Part] = []
+
+    /// The variable, if it is all of one that is no record.
+    var scalar: (slot: Int, variable: Variable)? {
+      guard parts.isEmpty, case .variable(let variable) = place, case .slot(let slot) = variable.place else {
+        return nil
+      }
+      return (slot, variable)
+    }
+
+    /// The array that its place, which is this slot, has.
+    func array(_ slot: Int, _ type: SQLType) -> ArrayVariable? {
+      let isVariable = if case .variable = place { true } else { false }
+      return ArrayVariable(slot: slot, type, mayOpen: isVariable)
+    }
   }
 
   struct IntoStep {
@@ -143,6 +157,24 @@ final class Step {
     let raise: Syntax.Raise
     let arguments: [Piece]
     let options: [(name: String, value: Piece)]
+  }
+}
+
+/// CALL.
+final class CallStep {
+  /// What decides which procedure is meant, and what its constants are.
+  struct Circumstances: Equatable {
+    let epoch: Int
+    let settings: UInt64
+    let types: [SQLType?]
+  }
+  let call: Syntax.FunctionCall
+  /// With what each is assigned to, where it can be.
+  let arguments: [(value: Piece, target: Step.Target?)]
+  var last: (circumstances: Circumstances, bound: BoundCall)?
+
+  init(_ call: Syntax.FunctionCall, _ arguments: [(value: Piece, target: Step.Target?)]) {
+    (self.call, self.arguments) = (call, arguments)
   }
 }
 

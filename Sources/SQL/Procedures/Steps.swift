@@ -24,8 +24,8 @@ final class Steps {
       group = []
     }
     for step in all {
-      // Nothing is gained by a program that only says which step is next.
-      if step.mayCompute, !step.isEnd {
+      // Nothing is gained by a program that only says which step is next, and a block has programs of its own.
+      if step.mayCompute, !step.isEnd, !step.isBlock {
         group.append(step)
       } else {
         close()
@@ -38,6 +38,8 @@ final class Steps {
 }
 
 extension Step {
+  fileprivate var isBlock: Bool { if case .block = kind { true } else { false } }
+
   /// Whether nothing that follows it is reached.
   fileprivate var isEnd: Bool {
     switch kind {
@@ -52,6 +54,8 @@ extension Step {
   fileprivate var mayCompute: Bool {
     switch kind {
     case .nothing, .leave: true
+    case .block(let block):
+      block.label == nil && block.handlers.isEmpty && block.initial.mayCompute && block.steps.mayCompute
     case .declare(let variable, _): variable.isPlain
     case .assign(let target, _): target.mayCompute
     case .branch(let branches, let otherwise):
@@ -76,6 +80,9 @@ extension Step {
         branch.steps.collectRecords(&records)
       }
       otherwise.collectRecords(&records)
+    case .block(let block):
+      block.initial.collectRecords(&records)
+      block.steps.collectRecords(&records)
     case .forever(_, let steps): steps.collectRecords(&records)
     case .whilst(_, let condition, let steps):
       add(condition)
@@ -98,12 +105,12 @@ extension Steps {
 }
 
 extension Step.Target {
-  /// Whether it is a scalar, a record's field, or an element of either.
+  /// Whether it is a scalar, a record's field, or an element or field of either.
   fileprivate var mayCompute: Bool {
     if case .variable(let variable) = place, !variable.isPlain { return false }
     guard let part = parts.first else { return true }
     if case .element(let places) = part { return parts.count == 1 && places.count <= 6 }
-    return false
+    return parts.count == 1
   }
 }
 

@@ -20,6 +20,8 @@ final class RowStream {
   private let view: ReadView
   private var isOpen = true
   private var hasFailed = false
+  /// While it computes a row: a function that it calls may name its cursor.
+  private(set) var isRunning = false
 
   /// Begins the query.
   init(_ runner: StatementRunner, _ session: SQLSession, _ parameters: [Datum]) throws(SQLError) {
@@ -44,6 +46,8 @@ final class RowStream {
   func next() throws(SQLError) -> Bool {
     guard !hasFailed else { throw SQLError(.objectNotInState, "the cursor cannot be run: its query has failed") }
     guard isOpen else { return false }
+    isRunning = true
+    defer { isRunning = false }
     do throws(SQLError) {
       if try view.reading({ () throws(SQLError) in try runner.next() }) { return true }
     } catch {
@@ -95,6 +99,8 @@ final class CursorRows {
 
   /// Whether the query is still under way.
   var isStreaming: Bool { stream != nil }
+
+  var isRunning: Bool { stream?.isRunning == true }
 
   /// Row `place`, or nil behind the last; valid until the next call. Without kept rows places must grow.
   func row(_ place: Int) throws(SQLError) -> ValueBuffer? {

@@ -18,7 +18,7 @@ enum PassiveSettings {
     ]
     let costs = [
       ("cpu_index_tuple_cost", "0.005"), ("cpu_operator_cost", "0.0025"), ("cpu_tuple_cost", "0.01"),
-      ("cursor_tuple_fraction", "0.1"), ("parallel_setup_cost", "1000"), ("parallel_tuple_cost", "0.1"),
+      ("parallel_setup_cost", "1000"), ("parallel_tuple_cost", "0.1"),
       ("random_page_cost", "4"), ("hash_mem_multiplier", "2"), ("jit_above_cost", "100000"),
       ("jit_inline_above_cost", "500000"), ("jit_optimize_above_cost", "500000"), ("geqo_seed", "0"),
       ("geqo_selection_bias", "2"), ("recursive_worktable_factor", "10"),

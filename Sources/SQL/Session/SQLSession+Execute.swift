@@ -303,7 +303,7 @@ extension SQLSession {
   }
 
   func plan(_ prepared: PreparedStatement, _ binder: Binder) throws(SQLError) -> PlannedStatement {
-    let planner = makePlanner(binder)
+    let planner = makePlanner(binder, reading: prepared.rowsRead)
     planner.mostMembers = prepared.mostMembers
     planner.seeksRareValues = prepared.isInternal && isActingForKey
     guard let statement = prepared.statement else { preconditionFailure("nothing to plan") }

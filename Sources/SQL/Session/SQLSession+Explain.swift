@@ -69,7 +69,10 @@ extension SQLSession {
       types = known.parameterTypes
       values = try constants(execute.arguments, types)
     }
-    if case .declareCursor(let declare) = statement { statement = .query(declare.query) }
+    var rowsRead = RowsRead.all
+    if case .declareCursor(let declare) = statement {
+      (statement, rowsRead) = (.query(declare.query), RowsRead(declare))
+    }
     switch statement {
     case .query, .insert, .update, .delete, .merge: break
     default:
@@ -81,7 +84,7 @@ extension SQLSession {
       let binder = try makeBinder(parameterTypes: types)
       (binder.variables, binder.transitions) = (prepared.variables, prepared.transitions)
       binder.allowInlinedQueries()
-      return (binder, try SQLSession.plan(statement, binder, makePlanner(binder, values: values)))
+      return (binder, try SQLSession.plan(statement, binder, makePlanner(binder, values: values, reading: rowsRead)))
     }
     var (binder, plan) = try make(for: nil)
     if var replanning = Replanning(plan), mayPlanForValues, !values.isEmpty {

@@ -361,6 +361,7 @@ extension SQLSession {
         position: place(declare.name.position))
     }
     var statement = prepared.part(.query(declare.query))
+    statement.rowsRead = RowsRead(declare)
     var target: Cursor.Target?
     if let found = try updatable(statement) { (statement, target) = found }
     let runner = try self.runner(statement, for: .given(parameters))
@@ -422,9 +423,11 @@ extension SQLSession {
 
   /// Before the commit: the rows that cursors WITH HOLD have not given yet are computed, and other queries that are under
   /// way end.
-  func holdCursors() throws(SQLError) {
-    if !cursors.isEmpty {
-      for (_, cursor) in cursors where cursor.isHeld && cursor.rows.isStreaming { try cursor.rows.complete() }
+  func holdCursors(_ transaction: Transaction) throws(SQLError) {
+    while !cursors.isEmpty, case let held = cursors.values.filter({ $0.isHeld && $0.rows.isStreaming }), !held.isEmpty {
+      for cursor in held { try cursor.rows.complete() }
+      // A function that says it is immutable may have called one that writes.
+      try runDeferredChecks(transaction)
     }
     endStreams()
   }

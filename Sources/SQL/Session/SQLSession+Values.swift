@@ -114,7 +114,7 @@ extension SQLSession {
   ) throws(SQLError) -> StatementRunner {
     guard kept.replanning?.isDue() == true, mayPlanForValues, let statement = prepared.statement else { return kept }
     let binder = try binder(for: prepared)
-    let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values))
+    let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values, reading: prepared.rowsRead))
     guard kept.replanning?.takes(plan) == true else { return kept }
     let runner = try StatementRunner(plan, self, locking: kept.lockedTables, measuring: kept.state.measuring)
     measurement?.runner = runner

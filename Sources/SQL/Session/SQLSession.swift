@@ -288,7 +288,7 @@ package final class SQLSession {
       // The last moment: what has been sequenced is committed, however long that takes.
       try checkInterrupt()
       try runDeferredChecks(transaction)
-      try holdCursors()
+      try holdCursors(transaction)
       if hasTemporary { try settleTemporary() }
       if notifications != nil { try stageNotifications(transaction) }
       if !transaction.rewrittenSpaces.isEmpty { stageRewriting(transaction) }
@@ -470,7 +470,7 @@ package final class SQLSession {
 
   var appliesPolicies: Bool { settings.value("row_security") != "off" }
 
-  func makePlanner(_ binder: Binder, values: ParameterValues? = nil) -> Planner {
+  func makePlanner(_ binder: Binder, values: ParameterValues? = nil, reading rows: RowsRead = .all) -> Planner {
     database.statistics.sweep {
       let tables = [binder.catalog, database.catalogs.newest()].compactMap(\.self).flatMap(\.tables.values)
       return database.temporaryStorages.withLock { $0 }.union(tables.map(\.storage))
@@ -480,6 +480,10 @@ package final class SQLSession {
     }
     planner.mayMemoize = settings.isOn("enable_memoize")
     planner.workMemoryBytes = workMemoryBytes
+    planner.rowsRead = rows
+    if rows == .byCursor {
+      planner.cursorFraction = settings.value("cursor_tuple_fraction").flatMap { Double($0) } ?? 1
+    }
     return planner
   }
 

@@ -95,6 +95,9 @@ struct Settings: Sendable {
         "pg_trgm.strict_word_similarity_threshold", .real, "0.5", "Sets the threshold used by the <<% operator."),
       make("enable_hashjoin", .boolean, "on", "Enables the planner's use of hash join plans."),
       make("enable_indexscan", .boolean, "on", "Enables the planner's use of index-scan plans."),
+      make(
+        "cursor_tuple_fraction", .real, "0.1",
+        "Sets the planner's estimate of the fraction of a cursor's rows that will be retrieved."),
       make("enable_memoize", .boolean, "on", "Enables the planner's use of memoization."),
       make("enable_nestloop", .boolean, "on", "Enables the planner's use of nested-loop join plans."),
       make("enable_seqscan", .boolean, "on", "Enables the planner's use of sequential-scan plans."),
@@ -243,6 +246,9 @@ struct Settings: Sendable {
     let reportsToken: Bool
     /// Whether `'…'` has escapes, as before standard_conforming_strings.
     let escapesStrings: Bool
+    let checksAsserts: Bool
+    enum MessageLevel: Comparable { case debug, notice, warning, error }
+    let leastMessage: MessageLevel
 
     fileprivate init(_ settings: Settings) {
       let level = settings.value("default_transaction_isolation")
@@ -254,6 +260,13 @@ struct Settings: Sendable {
       statementTimeoutMilliseconds = settings.integer("statement_timeout")
       isSynchronous = settings.value("synchronous_commit") != "off"
       escapesStrings = !settings.isOn("standard_conforming_strings")
+      checksAsserts = settings.isOn("plpgsql.check_asserts")
+      leastMessage =
+        switch settings.value("client_min_messages") ?? "" {
+        case "error": .error
+        case "warning": .warning
+        case let name: name.hasPrefix("debug") ? .debug : .notice
+        }
       workMemoryKibibytes = settings.integer("work_mem")
       idleInTransactionTimeoutMilliseconds = settings.integer("idle_in_transaction_session_timeout")
       idleTimeoutMilliseconds = settings.integer("idle_session_timeout")
@@ -477,7 +490,7 @@ struct Settings: Sendable {
 
   /// False of what applications set for themselves, and of what many set with each request.
   private static func mayBeFrequent(_ name: String) -> Bool {
-    if name.utf8.contains(UInt8(ascii: ".")) { return name.hasPrefix("synod.") }
+    if name.utf8.contains(UInt8(ascii: ".")) { return name.hasPrefix("synod.") || name.hasPrefix("plpgsql.") }
     return name != "is_superuser" && name != "application_name" && name != "timezone"
   }
 

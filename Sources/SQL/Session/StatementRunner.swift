@@ -19,6 +19,7 @@ final class StatementRunner {
   let output: ValueBuffer
   private let evaluator: EvaluatingSource
   let columns: [ColumnDescription]
+  private(set) lazy var heading = (names: columns.map(\.name), types: columns.map(\.type))
   let returnsRows: Bool
   /// The tables whose rows it changes or locks.
   let lockedTables: [TableLock]
@@ -71,8 +72,10 @@ final class StatementRunner {
   }
 
   /// Runs to the end; returns the command tag. `row` gets every row. The variables of a function are lent as parameters.
+  ///
+  /// - Parameter limit: a query that changes no rows ends behind so many.
   func run(
-    _ session: SQLSession, _ parameters: [Datum], lending lent: ValueBuffer? = nil,
+    _ session: SQLSession, _ parameters: [Datum], lending lent: ValueBuffer? = nil, atMost limit: Int = .max,
     _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> String {
     isBusy = true
@@ -94,7 +97,7 @@ final class StatementRunner {
       var count = 0
       do throws(SQLError) {
         try source.open()
-        while try next(source) {
+        while unsafe count < limit || state.hasModifyingParts, try next(source) {
           count += 1
           try unsafe row(output.buffer)
         }
@@ -125,14 +128,14 @@ final class StatementRunner {
 
   // MARK: A row at a time
 
-  /// Whether the query can be read row by row, and left before its end: it writes nothing, and reads no older version, which is
-  /// kept for the statement alone.
-  var canBeStepped: Bool { !modifies && !state.isViewed && !readsOlderVersions }
   private lazy var readsOlderVersions = plan.readsOlderVersions
 
-  /// Whether other statements may come between its rows, too. From repeatable read on one that locks may have to run again.
+  /// Whether other statements may come between its rows: it writes nothing, and reads no older version, which is kept for the
+  /// statement alone. From repeatable read on one that locks may have to run again.
+  ///
+  /// Stable functions would read tables with the rights of whoever fetches, and by definitions newer than the query's snapshot.
   func canBeSuspended(in transaction: Transaction?) -> Bool {
-    guard let transaction, canBeStepped else { return false }
+    guard let transaction, !modifies, !state.isViewed, !readsOlderVersions else { return false }
     return !state.takesLocks || transaction.isolation == .readCommitted && !transaction.isReadOnly
   }
 
@@ -143,14 +146,12 @@ final class StatementRunner {
   }
 
   /// Begins; `close` must follow, also where this throws.
-  func open(
-    _ session: SQLSession, _ parameters: [Datum], lending lent: ValueBuffer? = nil
-  ) throws(SQLError) {
+  func open(_ session: SQLSession, _ parameters: [Datum]) throws(SQLError) {
     guard case .query(let source) = body else { preconditionFailure("only queries are suspended") }
     isBusy = true
     unsafe reader = session
     session.runners.append(self)
-    try begin(session, parameters, lent)
+    try begin(session, parameters, nil)
     try source.open()
   }
 
@@ -255,6 +256,7 @@ package final class PreparedStatement {
   var withKey: (statement: PreparedStatement, target: Cursor.Target)?
   /// Of a pattern: it is not planned for more partitions of a table.
   var mostMembers = Int.max
+  var rowsRead = RowsRead.all
   /// Of EXECUTE in a function, until it is planned: what it may be kept under.
   var dynamicKey: RepeatedStatements.Key?
   /// The variables and the transition tables of the function whose statement it is.
@@ -291,6 +293,7 @@ package final class PreparedStatement {
   func part(_ statement: Syntax.Statement) -> PreparedStatement {
     let part = PreparedStatement(text: text, statement: statement, position: position, parameterTypes: parameterTypes)
     (part.variables, part.transitions, part.isSimple) = (variables, transitions, isSimple)
+    part.rowsRead = rowsRead
     return part
   }
 
@@ -358,6 +361,7 @@ final class Cursor {
   /// How many savepoints there were when it was declared.
   var depth = 0
   let columns: [ColumnDescription]
+  private(set) lazy var heading = (names: columns.map(\.name), types: columns.map(\.type))
   /// The row that the cursor stands on: 0 is before the first.
   var position = 0
   /// Whose key the rows have behind the columns, if they have one: see CurrentRow.swift.

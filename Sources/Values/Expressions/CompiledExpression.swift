@@ -62,7 +62,7 @@ package import Syntax
       for raw in [instruction.a, instruction.b] where raw >> 30 == OperandSpace.parameter.rawValue {
         limit = max(limit, Int(raw & 0x3fff_ffff) + 1)
       }
-      if instruction.op == .store || instruction.op == .storeElement {
+      if instruction.op == .store {
         limit = max(limit, Int(instruction.b) + 1)
       }
     }
@@ -276,8 +276,6 @@ package import Syntax
         let isWord = value.kind != .bytes && value.kind != .bigNumeric
         let variables = unsafe UnsafeMutablePointer(mutating: bases[3])
         unsafe variables[Int(i.b)] = isWord ? value : context.kept(value, in: Int(i.b))
-      case .storeElement:
-        do throws(SQLError) { try unsafe storeElement(i, bases, registers, &context) } catch { throw placed(error, pc) }
       case .round:
         do throws(SQLError) { try context.beginRound() } catch { throw placed(error, pc) }
       case .countNext:
@@ -425,7 +423,9 @@ package import Syntax
     case .field:
       let record = get(i.a)
       return record.isNull ? .sqlNull : try RecordView(record.bytes).value(Int(i.c), expecting: i.aux)
-    case .subscripts: return try ArrayFunctions.element(list(Int(i.c) + 1))
+    case .subscripts:
+      let all = list(Int(i.c) + 1)
+      return try ArrayFunctions.element(of: all[0], at: all[1..<all.count])
     case .slice:
       let bounds = tables.slices[Int(i.b)]
       let given = bounds.reduce(0) { $0 + ($1.lower ? 1 : 0) + ($1.upper ? 1 : 0) }
@@ -438,25 +438,6 @@ package import Syntax
       return try host.subplan(Int(i.b), list(Int(i.c)), &context)
     default: throw SQLError(.internalError, "unexpected instruction")
     }
-  }
-
-  @inline(never)
-  private func storeElement(
-    _ i: Instruction, _ bases: UnsafeMutablePointer<UnsafePointer<Value>>, _ registers: UnsafeMutablePointer<Value>,
-    _ context: inout EvaluationContext
-  ) throws(SQLError) {
-    guard let memory = unsafe context.variables, let storage = StorageClass(rawValue: i.aux) else {
-      preconditionFailure("a computation has variables")
-    }
-    let slot = Int(i.b)
-    let array = unsafe UnsafeMutablePointer(mutating: bases[3]) + slot
-    let arguments = unsafe registers + Int(i.dst)
-    let count = Int(i.a) + 2
-    let (subscripts, element) = unsafe (Arguments(UnsafePointer(arguments + 1), count: count - 2), arguments[count - 1])
-    if unsafe try memory.put(element, storage, at: subscripts, in: slot, &array.pointee) { return }
-    unsafe arguments[0] = array.pointee
-    let changed = unsafe try functions[Int(i.c)].body(Arguments(UnsafePointer(arguments), count: count), &context)
-    unsafe array.pointee = memory.kept(changed, in: slot)
   }
 
   /// x op ANY/ALL (array): registers c and c + 1 are the comparison's arguments, c already holds x.
@@ -499,21 +480,12 @@ package import Syntax
   ) throws(SQLError) -> Value {
     if array.isNull { return .sqlNull }
     let view = try ArrayView(array.bytes)
-    var values: [Value] = []
-    values.reserveCapacity(view.count)
-    for index in 0..<view.count {
-      let item = try view.value(index)
-      if item.isNull {
-        values.append(.sqlNull)
-        continue
-      }
-      let cell = UnsafeMutablePointer<Value>.allocate(capacity: 1)
-      defer { unsafe cell.deallocate() }
-      unsafe cell.initialize(to: item)
-      values.append(try unsafe cast.body.evaluate(row: UnsafePointer(cell), &context))
+    var values = try view.values
+    for index in values.indices where !values[index].isNull {
+      var item = values[index]
+      values[index] = try unsafe cast.body.evaluate(row: &item, &context)
     }
-    let dimensions = (0..<view.dimensions).map { (length: view.length($0), lowerBound: view.lowerBound($0)) }
-    return try ArrayBuilder.make(values, element: cast.to, dimensions: dimensions, context.arena)
+    return try ArrayBuilder.make(values, element: cast.to, dimensions: view.shape, context.arena)
   }
 
   /// (a, b) op (c, d), SQL's row comparison: the first pair that differs decides; a null before that makes it unknown.

@@ -3,7 +3,7 @@ package import Syntax
 // Steps of a function that do nothing but compute, as one program of the expressions' instructions.
 //
 //   s := s + i                     add s, i ─▶ r;  store r ─▶ s
-//   a[i] := s                      store s ─▶ a, at i
+//   a[i] := s                      call what puts s into a, at i (ArrayVariable.swift)
 //   WHILE c LOOP … END LOOP        top: unless c go to end;  round;  …;  go to top
 //   FOR i IN a .. b LOOP …         begin a, b;  top: store n ─▶ i;  round;  …;  next n, go to top
 //
@@ -13,7 +13,13 @@ package import Syntax
 package struct ComputationCompiler {
   private var expressions = ExpressionCompiler()
 
-  package init() {}
+  private let variableTypes: [SQLType]
+
+  package init(variableTypes: [SQLType]) { self.variableTypes = variableTypes }
+
+  private func reading(_ value: TypedExpression) -> TypedExpression {
+    ArrayVariable.readingArrays(value, variableTypes)
+  }
 
   /// What follows belongs to step `number`, counted from 1.
   package mutating func begin(step number: Int) { expressions.step = Int32(truncatingIfNeeded: number) }
@@ -33,45 +39,20 @@ package struct ComputationCompiler {
   package mutating func store(_ value: TypedExpression, in slot: Int) throws(SQLError) {
     let held = expressions.heldRegisters
     defer { expressions.heldRegisters = held }
-    // `a := a || x`
-    if case .call(let function, let arguments) = value.node, function.name == "array_append", function.routine == 0,
-      case .parameter(slot + 1) = arguments[0].node, let element = value.type.element
-    {
-      return try store(arguments[1], of: element, at: [], in: slot, otherwise: function)
-    }
-    let source = try expressions.value(value)
+    let source = try expressions.value(reading(value))
     expressions.emit(Instruction(op: .store, a: source.raw, b: UInt32(slot)), nil)
   }
 
-  /// Puts a value into the array that the variable of this slot has.
-  package mutating func store(
-    _ element: TypedExpression, at places: [TypedExpression], in slot: Int, of array: SQLType
-  ) throws(SQLError) {
-    let type = array.element ?? element.type.id
-    let anew = ArrayAssignment.element(array.id, type, subscripts: places.count)
-    try store(element, of: type, at: places, in: slot, otherwise: anew)
-  }
-
-  private mutating func store(
-    _ element: TypedExpression, of type: TypeID, at places: [TypedExpression], in slot: Int,
-    otherwise anew: ScalarFunction
-  ) throws(SQLError) {
+  /// Computes an expression for what it does.
+  package mutating func perform(_ change: TypedExpression) throws(SQLError) {
     let held = expressions.heldRegisters
     defer { expressions.heldRegisters = held }
-    let base = try expressions.registers(places.count + 2)
-    for (index, part) in (places + [element]).enumerated() {
-      try expressions.value(part, into: base + 1 + UInt16(index))
-    }
-    let function = expressions.function(anew)
-    expressions.emit(
-      Instruction(
-        op: .storeElement, aux: type.storage.rawValue, dst: base, a: UInt32(places.count), b: UInt32(slot), c: function),
-      nil)
+    _ = try expressions.value(reading(change))
   }
 
   /// The jumps that are taken unless the condition is true.
   package mutating func unless(_ condition: TypedExpression) throws(SQLError) -> [Int] {
-    try expressions.branch(condition, whenTrue: false)
+    try expressions.branch(reading(condition), whenTrue: false)
   }
 
   /// A round of a loop begins: it can be stopped here.
@@ -99,7 +80,7 @@ package struct ComputationCompiler {
     let outer = expressions.heldRegisters
     let base = try expressions.registers(3)
     for (index, bound) in [first, last, step].enumerated() {
-      try expressions.value(bound, into: base + UInt16(index))
+      try expressions.value(reading(bound), into: base + UInt16(index))
     }
     let aux: UInt8 = isReversed ? 1 : 0
     let invalid = expressions.emit(Instruction(op: .countCheck, dst: base), nil)

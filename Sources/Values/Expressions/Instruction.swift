@@ -46,11 +46,9 @@ enum Opcode: UInt8 {
   case nullif
   case subplan
   case finish
-  // Of computations (ComputationCompiler.swift): `store` puts a into the variable b. `storeElement` puts an element into the
-  // array that the variable b has: aux is the element's StorageClass, from `dst` on lie a place for the array, `a` subscripts
-  // (none: behind the last) and the element, which are function c's arguments where the array has to be made anew. A loop over
-  // integers has its number, its last number and its step in three registers from `dst` on; aux is 1 where it counts down.
-  case store, storeElement
+  // Of computations (ComputationCompiler.swift): `store` puts a into the variable b. A loop over integers has its number, its
+  // last number and its step in three registers from `dst` on; aux is 1 where it counts down.
+  case store
   case round
   case countCheck, countBegin, countNext
 }

@@ -1,4 +1,5 @@
-internal import Syntax
+internal import Platform
+package import Syntax
 
 /// Where the variables of a function keep what is more than a word.
 ///
@@ -7,6 +8,8 @@ internal import Syntax
   @safe @exclusivity(unchecked) private var homes: [Arena?]
   @safe @exclusivity(unchecked) private var spares: [Arena?]
   @safe @exclusivity(unchecked) private var isUsed = false
+  /// By slot, as far as arrays have had costly changes: those since it was read whole, and what it was when it was last open.
+  @safe @exclusivity(unchecked) private var arrays: [(moves: Int, open: OpenArray?)] = []
   private lazy var scratch = Arena(initialBytes: 64)
 
   package init(count: Int) {
@@ -29,33 +32,99 @@ internal import Syntax
 
   @inline(never)
   private func copied(_ value: Value, in slot: Int) -> Value {
-    let spare = spares[slot] ?? Arena(initialBytes: 64)
-    spare.reset()
-    let kept = value.copied(into: spare)
-    spares[slot] = homes[slot]
-    homes[slot] = spare
+    defer { if slot < arrays.count { arrays[slot] = (0, nil) } }
+    return value.copied(into: nextHome(slot))
+  }
+
+  /// Copies the fields of a record, which have one home together: that of `slot`.
+  @unsafe package func keep(_ row: Arguments, in slot: Int, as fields: UnsafeMutablePointer<Value>) {
+    let home = nextHome(slot)
+    for index in 0..<row.count { unsafe fields[index] = row[index].copied(into: home) }
+  }
+
+  /// An empty arena. What the variable has stays until the next call.
+  @inline(__always)
+  private func nextHome(_ slot: Int) -> Arena {
     isUsed = true
-    return kept
+    swap(&homes[slot], &spares[slot])
+    if let home = homes[slot] {
+      home.reset()
+      return home
+    }
+    let home = Arena(initialBytes: 64)
+    homes[slot] = home
+    return home
   }
 
   // MARK: Arrays
 
-  /// Puts an element into an array where that lies, also behind the last one: loops that fill arrays do not copy them.
-  ///
-  /// - Parameter subscripts: none for behind the last one.
-  /// - Returns: false where the array has to be made anew.
+  /// Moving a shorter array takes no longer than a step does anyway.
+  private static let leastOpenedBytes = 1024
+  /// Opening and closing an array take about as long as moving it so often; making it anew a quarter of that.
+  private static let movesToOpen = 32
+
+  package var mayHaveOpenArrays: Bool { !arrays.isEmpty }
+
+  func openArray(in slot: Int) -> OpenArray {
+    guard let open = arrays[slot].open else { preconditionFailure("it was opened here") }
+    return open
+  }
+
+  /// Before all of a variable is read, of whatever type: gives an open array its stored form.
+  package func close(_ value: inout Value, in slot: Int) throws(SQLError) {
+    guard slot < arrays.count else { return }
+    arrays[slot].moves = 0
+    if value.isOpened, let open = arrays[slot].open { value = try open.stored(in: nextHome(slot)) }
+  }
+
   func put(
-    _ element: Value, _ storage: StorageClass, at subscripts: Arguments, in slot: Int, _ array: inout Value
+    _ element: Value, at place: ArrayPlace, in variable: ArrayVariable, _ array: inout Value, _ arena: Arena
+  ) throws(SQLError) {
+    let slot = variable.slot
+    if array.isOpened {
+      if try openArray(in: slot).put(element, at: place) { return }
+      try close(&array, in: slot)
+    }
+    let sizeBytes = array.bytes.count
+    var moves = 1
+    if try putInPlace(element, variable.storage, at: place, in: slot, &array) {
+      if array.bytes.count == sizeBytes || variable.storage.fixedSize != nil && array.bytes[5] == 0 { return }
+    } else {
+      let changed = try ArrayAssignment.putting(element, at: place, in: array, of: variable.element, arena)
+      (array, moves) = (changed.copied(into: nextHome(slot)), Self.movesToOpen / 4)
+    }
+    guard sizeBytes >= Self.leastOpenedBytes, variable.mayOpen else { return }
+    while arrays.count <= slot { arrays.append((0, nil)) }
+    arrays[slot] = (arrays[slot].moves + moves, nil)
+    guard arrays[slot].moves >= Self.movesToOpen, !ProcessMemory.isTight,
+      let open = try OpenArray(array.bytes, of: variable.element)
+    else { return }
+    (arrays[slot].open, array) = (open, .opened)
+    homes[slot]?.reset()
+    spares[slot]?.reset()
+  }
+
+  /// Puts an element into an array where that lies, also behind the last one.
+  ///
+  /// - Returns: false where the array has to be made anew.
+  private func putInPlace(
+    _ element: Value, _ storage: StorageClass, at place: ArrayPlace, in slot: Int, _ array: inout Value
   ) throws(SQLError) -> Bool {
+    let subscripts: Arguments?
+    switch place {
+    case .subscripts(let given): subscripts = given
+    case .behind: subscripts = nil
+    case .before: return false
+    }
     guard let home = homes[slot], array.kind == .bytes, case var bytes = array.bytes,
-      bytes.count >= 16, Int(bytes[4]) == max(subscripts.count, 1), home.isLast(bytes)
+      bytes.count >= 16, Int(bytes[4]) == subscripts?.count ?? 1, home.isLast(bytes)
     else { return false }
     let (dimensions, hasNull) = (Int(bytes[4]), bytes[5] != 0)
     var (count, index) = (1, 0)
     for dimension in 0..<dimensions {
       let length = Int(bytes.load(8 + 8 * dimension, as: Int32.self))
       var place = length
-      if subscripts.count > 0 {
+      if let subscripts {
         if subscripts[dimension].isNull { return false }
         place = Int(subscripts[dimension].int) - Int(bytes.load(12 + 8 * dimension, as: Int32.self))
       }
@@ -143,10 +212,9 @@ internal import Syntax
   }
 
   private func packed(_ number: Value) -> Bytes {
-    var buffer = ByteBuffer(capacity: NumericCodec.packedSize(number))
-    NumericCodec.pack(number, into: &buffer)
     scratch.reset()
-    return buffer.copied(into: scratch)
+    let start = unsafe scratch.allocate(NumericCodec.packedSize(number))
+    return unsafe Bytes(start: start, count: NumericCodec.pack(number, at: start))
   }
 
   /// An element of any length behind `count` others, which make room for its end.
@@ -187,11 +255,8 @@ internal import Syntax
   private func longer(_ bytes: Bytes, by size: Int, _ home: Arena, _ slot: Int) throws(SQLError) -> Bytes {
     if let longer = home.lengthen(bytes, by: size) { return longer }
     try StatementMemory.require(2 * bytes.count)
-    let spare = spares[slot] ?? Arena(initialBytes: 64)
-    spare.reset()
+    let spare = nextHome(slot)
     let copy = spare.copy(bytes, room: bytes.count + size)
-    spares[slot] = home
-    homes[slot] = spare
     guard let longer = spare.lengthen(copy, by: size) else { preconditionFailure("there is room for it") }
     return longer
   }
@@ -203,6 +268,7 @@ internal import Syntax
       homes[index]?.reset()
       spares[index]?.reset()
     }
+    if !arrays.isEmpty { arrays = [] }
     isUsed = false
   }
 }

@@ -1,4 +1,4 @@
-internal import Syntax
+package import Syntax
 
 // `UPDATE t SET a[2] = x, a[3:4] = y`: an array with some of its elements replaced.
 //
@@ -10,31 +10,44 @@ package enum ArrayAssignment {
   package static func element(_ array: TypeID, _ element: TypeID, subscripts: Int) -> ScalarFunction {
     let types = [array] + Array(repeating: TypeID.int4, count: subscripts) + [element]
     return ScalarFunction("array_set_element", types, returns: array, strict: false) { (a, c) throws(SQLError) in
-      var places: [Int] = []
-      for index in 1...subscripts {
-        guard !a[index].isNull else { throw nullSubscript() }
-        places.append(Int(a[index].int))
-      }
-      let value = a[subscripts + 1]
-      let view = a[0].isNull ? nil : try ArrayView(a[0].bytes)
-      guard let view, view.count > 0 else {
-        return try ArrayBuilder.make(
-          [value], element: element, dimensions: places.map { (length: 1, lowerBound: $0) }, c.arena)
-      }
-      var values = try view.values
-      var dimensions = (0..<view.dimensions).map { (length: view.length($0), lowerBound: view.lowerBound($0)) }
-      if view.dimensions == 1, subscripts == 1 {
-        try extend(&values, &dimensions, places[0]...places[0])
-        values[places[0] - dimensions[0].lowerBound] = value
-      } else {
-        guard view.dimensions == subscripts else {
-          throw SQLError(SQLState(rawValue: "2202E"), "wrong number of array subscripts")
-        }
-        guard let offset = view.offset(places) else { throw outOfRange() }
-        values[offset] = value
-      }
-      return try ArrayBuilder.make(values, element: element, dimensions: dimensions, c.arena)
+      try putting(a[subscripts + 1], at: a[1..<subscripts + 1], in: a[0], of: element, c.arena)
     }
+  }
+
+  static func putting(_ value: Value, at place: ArrayPlace, in array: Value, of element: TypeID, _ arena: Arena)
+    throws(SQLError) -> Value
+  {
+    switch place {
+    case .subscripts(let subscripts): try putting(value, at: subscripts, in: array, of: element, arena)
+    case .behind: try ArrayLibrary.appending(array, [value], atEnd: true, element, arena)
+    case .before: try ArrayLibrary.appending(array, [value], atEnd: false, element, arena)
+    }
+  }
+
+  package static func putting(
+    _ value: Value, at subscripts: Arguments, in array: Value, of element: TypeID, _ arena: Arena
+  )
+    throws(SQLError) -> Value
+  {
+    for index in 0..<subscripts.count where subscripts[index].isNull { throw nullSubscript() }
+    let view = array.isNull ? nil : try ArrayView(array.bytes)
+    guard let view, view.count > 0 else {
+      let dimensions = (0..<subscripts.count).map { (length: 1, lowerBound: Int(subscripts[$0].int)) }
+      return try ArrayBuilder.make([value], element: element, dimensions: dimensions, arena)
+    }
+    guard view.dimensions == subscripts.count else {
+      throw SQLError(SQLState(rawValue: "2202E"), "wrong number of array subscripts")
+    }
+    var (values, dimensions) = (try view.values, view.shape)
+    if view.dimensions == 1 {
+      let place = Int(subscripts[0].int)
+      try extend(&values, &dimensions, place...place)
+      values[place - dimensions[0].lowerBound] = value
+    } else {
+      guard let offset = view.offset(subscripts) else { throw outOfRange() }
+      values[offset] = value
+    }
+    return try ArrayBuilder.make(values, element: element, dimensions: dimensions, arena)
   }
 
   /// A function of the array, the bounds and an array of new elements: one dimension.
@@ -81,6 +94,7 @@ package enum ArrayAssignment {
     guard high - low < 1 << 27 else {
       throw SQLError(SQLState(rawValue: "54000"), "array size exceeds the maximum allowed (\(1 << 27))")
     }
+    try StatementMemory.require((high - low) * MemoryLayout<Value>.stride)
     if low < lower { values.insert(contentsOf: repeatElement(.null, count: values.isEmpty ? 0 : lower - low), at: 0) }
     while values.count < high - low + 1 { values.append(.null) }
     dimensions[0] = (length: values.count, lowerBound: low)

@@ -41,37 +41,30 @@ package enum ArrayFunctions {
   private static func stacked(
     _ arrays: [Value], _ element: TypeID, _ arena: Arena, otherwise complaint: String
   ) throws(SQLError) -> Value {
-    var values: [Value] = []
-    var dimensions: [(length: Int, lowerBound: Int)]? = nil
+    try StatementMemory.require(arrays.count * MemoryLayout<(ArrayView, Range<Int>)>.stride)
+    var parts: [(array: ArrayView, elements: Range<Int>)] = []
+    parts.reserveCapacity(arrays.count)
     for array in arrays {
       let view = try ArrayView(array.bytes)
-      let own = (0..<view.dimensions).map { (length: view.length($0), lowerBound: view.lowerBound($0)) }
-      if let known = dimensions {
-        guard known.count == own.count, zip(known, own).allSatisfy({ $0.length == $1.length }) else {
-          throw SQLError(SQLState(rawValue: "2202E"), complaint)
-        }
-      } else {
-        dimensions = own
-      }
-      values += try view.values
+      let first = parts.first?.array ?? view
+      guard first.dimensions == view.dimensions,
+        (0..<view.dimensions).allSatisfy({ first.length($0) == view.length($0) })
+      else { throw SQLError(SQLState(rawValue: "2202E"), complaint) }
+      parts.append((view, 0..<view.count))
     }
-    guard let inner = dimensions, !inner.isEmpty else { return try ArrayBuilder.make([], element: element, arena) }
-    return try ArrayBuilder.make(values, element: element, dimensions: [(arrays.count, 1)] + inner, arena)
+    guard let inner = parts.first?.array, inner.count > 0 else {
+      return try ArrayBuilder.make([], element: element, arena)
+    }
+    let dimensions = (-1..<inner.dimensions).map {
+      $0 < 0 ? (arrays.count, 1) : (inner.length($0), inner.lowerBound($0))
+    }
+    return try ArrayView.joined(parts, element: element, dimensions: dimensions, arena)
   }
 
   /// a[i][j]: null outside the array's bounds or for another number of subscripts.
-  static func element(_ arguments: Arguments) throws(SQLError) -> Value {
-    if arguments[0].isNull { return .null }
-    let view = try ArrayView(arguments[0].bytes)
-    if arguments.count == 2, view.dimensions == 1 {
-      if arguments[1].isNull { return .null }
-      return try view.value(Int(arguments[1].int) - view.lowerBound(0))
-    }
-    var subscripts: [Int] = []
-    for index in 1..<arguments.count {
-      if arguments[index].isNull { return .null }
-      subscripts.append(Int(arguments[index].int))
-    }
+  package static func element(of array: Value, at subscripts: Arguments) throws(SQLError) -> Value {
+    if array.isNull { return .null }
+    let view = try ArrayView(array.bytes)
     guard let offset = view.offset(subscripts) else { return .null }
     return try view.value(offset)
   }
@@ -82,8 +75,8 @@ package enum ArrayFunctions {
   ) throws(SQLError) -> Value {
     for index in 0..<arguments.count where arguments[index].isNull { return .null }
     let view = try ArrayView(arguments[0].bytes)
-    let empty = try ArrayBuilder.make([], element: view.element, arena)
-    guard view.dimensions >= bounds.count, view.count > 0 else { return empty }
+    func empty() throws(SQLError) -> Value { try ArrayBuilder.make([], element: view.element, arena) }
+    guard view.dimensions >= bounds.count, view.count > 0 else { return try empty() }
     var next = 1
     var ranges: [Range<Int>] = []
     for d in 0..<view.dimensions {
@@ -99,8 +92,12 @@ package enum ArrayFunctions {
           next += 1
         }
       }
-      guard low <= high else { return empty }
+      guard low <= high else { return try empty() }
       ranges.append(low - view.lowerBound(d)..<high - view.lowerBound(d) + 1)
+    }
+    let dimensions = ranges.map { (length: $0.count, lowerBound: 1) }
+    if view.dimensions == 1 {
+      return try ArrayView.joined([(view, ranges[0])], element: view.element, dimensions: dimensions, arena)
     }
     var values: [Value] = []
     func collect(_ d: Int, _ offset: Int) throws(SQLError) {
@@ -110,7 +107,28 @@ package enum ArrayFunctions {
       }
     }
     try collect(0, 0)
-    return try ArrayBuilder.make(
-      values, element: view.element, dimensions: ranges.map { (length: $0.count, lowerBound: 1) }, arena)
+    return try ArrayBuilder.make(values, element: view.element, dimensions: dimensions, arena)
+  }
+}
+
+/// The functions that need nothing of an array but its dimensions.
+enum ArrayMeasure: String, CaseIterable {
+  case count = "cardinality"
+  case length = "array_length"
+  case lower = "array_lower"
+  case upper = "array_upper"
+
+  /// - Parameter rest: the arguments behind the array.
+  func of(_ array: Bytes, _ rest: Arguments) throws(SQLError) -> Value {
+    let view = try ArrayView(array)
+    return of(count: view.count, dimensions: view.dimensions, rest) { (view.length($0), view.lowerBound($0)) }
+  }
+
+  func of(count: Int, dimensions: Int, _ rest: Arguments, _ dimension: (Int) -> (length: Int, lowerBound: Int)) -> Value
+  {
+    if self == .count { return Value(count) }
+    guard !rest[0].isNull, rest[0].int >= 1, rest[0].int <= dimensions else { return .null }
+    let (length, lowerBound) = dimension(Int(rest[0].int) - 1)
+    return Value(self == .length ? length : self == .lower ? lowerBound : lowerBound + length - 1)
   }
 }

@@ -37,25 +37,14 @@ extension FunctionRegistry {
   }
 
   private mutating func addArrayShape() {
-    scalar("array_length", [.anyarray, .int4], .int4) { (a, _) throws(SQLError) in
-      let view = try ArrayView(a[0].bytes)
-      let d = Int(a[1].int) - 1
-      return d >= 0 && d < view.dimensions ? Value(view.length(d)) : .null
+    for measure in ArrayMeasure.allCases {
+      scalar(measure.rawValue, measure == .count ? [.anyarray] : [.anyarray, .int4], .int4) { (a, _) throws(SQLError) in
+        try measure.of(a[0].bytes, a[1..<a.count])
+      }
     }
-    scalar("cardinality", [.anyarray], .int4) { (a, _) throws(SQLError) in Value(try ArrayView(a[0].bytes).count) }
     scalar("array_ndims", [.anyarray], .int4) { (a, _) throws(SQLError) in
       let n = try ArrayView(a[0].bytes).dimensions
       return n == 0 ? .null : Value(n)
-    }
-    scalar("array_lower", [.anyarray, .int4], .int4) { (a, _) throws(SQLError) in
-      let view = try ArrayView(a[0].bytes)
-      let d = Int(a[1].int) - 1
-      return d >= 0 && d < view.dimensions ? Value(view.lowerBound(d)) : .null
-    }
-    scalar("array_upper", [.anyarray, .int4], .int4) { (a, _) throws(SQLError) in
-      let view = try ArrayView(a[0].bytes)
-      let d = Int(a[1].int) - 1
-      return d >= 0 && d < view.dimensions ? Value(view.lowerBound(d) + view.length(d) - 1) : .null
     }
     scalar("array_dims", [.anyarray], .text) { (a, c) throws(SQLError) in
       let view = try ArrayView(a[0].bytes)
@@ -117,17 +106,20 @@ extension FunctionRegistry {
       var dimensions = (0..<view.dimensions).map { (length: view.length($0), lowerBound: 1) }
       dimensions[0].length = kept
       let count = dimensions.reduce(1) { $0 * $1.length }
-      return try ArrayBuilder.make(
-        Array(try view.values.prefix(count)), element: element, dimensions: dimensions, arena)
+      return try ArrayView.joined([(view, 0..<count)], element: element, dimensions: dimensions, arena)
     }
     withElement("array_remove", [.anycompatiblearray, .anycompatible], .anycompatiblearray, arrayAt: 0) {
       (a, element, arena) throws(SQLError) in
       if a[0].isNull { return .null }
-      let wanted = a[1]
-      let all = try ArrayView(a[0].bytes).values
-      let values = all.filter { !ArrayLibrary.isSame($0, wanted, element) }
-      if values.count == all.count { return a[0] }
-      return try ArrayBuilder.make(values, element: element, arena)
+      let (view, order) = (try ArrayView(a[0].bytes), ValueOrder(element))
+      guard view.dimensions <= 1 else {
+        throw SQLError(.featureNotSupported, "removing elements from multidimensional arrays is not supported")
+      }
+      var values = try view.values
+      values.removeAll { ArrayLibrary.isSame($0, a[1], order) }
+      if values.count == view.count { return a[0] }
+      return try ArrayBuilder.make(
+        values, element: element, dimensions: values.isEmpty ? [] : [(values.count, view.lowerBound(0))], arena)
     }
     withElement(
       "array_replace", [.anycompatiblearray, .anycompatible, .anycompatible], .anycompatiblearray, arrayAt: 0
@@ -135,11 +127,12 @@ extension FunctionRegistry {
       (a, element, arena) throws(SQLError) in
       if a[0].isNull { return .null }
       let view = try ArrayView(a[0].bytes)
-      let (from, to) = (a[1], a[2])
-      let values = try view.values.map { ArrayLibrary.isSame($0, from, element) ? to : $0 }
-      return try ArrayBuilder.make(
-        values, element: element, dimensions: (0..<view.dimensions).map { (view.length($0), view.lowerBound($0)) },
-        arena)
+      let order = ValueOrder(element)
+      var (values, isChanged) = (try view.values, false)
+      for index in values.indices where ArrayLibrary.isSame(values[index], a[1], order) {
+        (values[index], isChanged) = (a[2], true)
+      }
+      return isChanged ? try ArrayBuilder.make(values, element: element, dimensions: view.shape, arena) : a[0]
     }
     for hasBounds in [false, true] {
       let types: [TypeID] = hasBounds ? [.anyelement, TypeID(1007), TypeID(1007)] : [.anyelement, TypeID(1007)]
@@ -173,11 +166,12 @@ extension FunctionRegistry {
       (a, element, arena) throws(SQLError) in
       if a[0].isNull { return .null }
       let view = try ArrayView(a[0].bytes)
+      let order = ValueOrder(element)
       var found: [Value] = []
       var meter = StopMeter()
       for index in 0..<view.count {
         try meter.spend(4)
-        guard ArrayLibrary.isSame(try view.value(index), a[1], element) else { continue }
+        guard ArrayLibrary.isSame(try view.value(index), a[1], order) else { continue }
         found.append(Value(index + view.lowerBound(0)))
       }
       return try ArrayBuilder.make(found, element: .int4, arena)
@@ -228,9 +222,9 @@ enum ArrayLibrary {
     return parts
   }
 
-  static func isSame(_ a: Value, _ b: Value, _ element: TypeID) -> Bool {
+  static func isSame(_ a: Value, _ b: Value, _ order: ValueOrder?) -> Bool {
     if a.isNull || b.isNull { return a.isNull && b.isNull }
-    return ValueOrder(element)?.equal(a, b) ?? false
+    return order?.equal(a, b) ?? false
   }
 
   static func appending(
@@ -245,7 +239,8 @@ enum ArrayLibrary {
     if view.count > 8 {
       let more = try ArrayView(try ArrayBuilder.make(items, element: element, arena).bytes)
       let (x, y) = atEnd ? (view, more) : (more, view)
-      if let all = try ArrayView.joined(x, y, element: element, lowerBound: lower, arena) { return all }
+      return try ArrayView.joined(
+        [(x, 0..<x.count), (y, 0..<y.count)], element: element, dimensions: [(x.count + y.count, lower)], arena)
     }
     let values = atEnd ? try view.values + items : items + (try view.values)
     return try ArrayBuilder.make(values, element: element, dimensions: [(values.count, lower)], arena)
@@ -257,19 +252,19 @@ enum ArrayLibrary {
     let (x, y) = (try ArrayView(a.bytes), try ArrayView(b.bytes))
     if x.count == 0 { return b }
     if y.count == 0 { return a }
-    if let all = try ArrayView.joined(x, y, element: element, lowerBound: x.lowerBound(0), arena) { return all }
+    let parts = [(array: x, elements: 0..<x.count), (y, 0..<y.count)]
+    if x.dimensions == 1, y.dimensions == 1 {
+      return try ArrayView.joined(parts, element: element, dimensions: [(x.count + y.count, x.lowerBound(0))], arena)
+    }
     func mismatch() -> SQLError {
       SQLError(SQLState(rawValue: "2202E"), "cannot concatenate incompatible arrays")
     }
     var dimensions: [(length: Int, lowerBound: Int)]
-    func shape(_ v: ArrayView) -> [(length: Int, lowerBound: Int)] {
-      (0..<v.dimensions).map { (v.length($0), v.lowerBound($0)) }
-    }
     func agree(_ p: ArraySlice<(length: Int, lowerBound: Int)>, _ q: ArraySlice<(length: Int, lowerBound: Int)>) -> Bool
     {
       p.count == q.count && zip(p, q).allSatisfy { $0.length == $1.length }
     }
-    let (p, q) = (shape(x), shape(y))
+    let (p, q) = (x.shape, y.shape)
     if p.count == q.count {
       guard agree(p.dropFirst(), q.dropFirst()) else { throw mismatch() }
       dimensions = p
@@ -285,7 +280,7 @@ enum ArrayLibrary {
     } else {
       throw mismatch()
     }
-    return try ArrayBuilder.make(try x.values + (try y.values), element: element, dimensions: dimensions, arena)
+    return try ArrayView.joined(parts, element: element, dimensions: dimensions, arena)
   }
 
   static func position(_ array: Value, _ wanted: Value, _ element: TypeID, from: Int?) throws(SQLError) -> Value {
@@ -297,8 +292,9 @@ enum ArrayLibrary {
     let lower = view.dimensions == 0 ? 1 : view.lowerBound(0)
     // From the first element on, whatever its number is.
     let start = max(0, (from ?? lower) - lower)
+    let order = ValueOrder(element)
     for index in start..<max(view.count, start) {
-      if isSame(try view.value(index), wanted, element) { return Value(index + lower) }
+      if isSame(try view.value(index), wanted, order) { return Value(index + lower) }
     }
     return .null
   }

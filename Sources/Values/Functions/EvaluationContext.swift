@@ -122,11 +122,18 @@ package struct TextFormat: Sendable {
     slotCount = count
   }
 
-  @inline(never)
-  func kept(_ value: Value, in slot: Int) -> Value {
-    guard let variables = unsafe variables else { preconditionFailure("a computation has variables") }
-    return variables.kept(value, in: slot)
+  var variableMemory: VariableMemory {
+    guard let variables = unsafe variables else { preconditionFailure("a function has variables") }
+    return variables
   }
+
+  @unsafe func variable(_ slot: Int) -> UnsafeMutablePointer<Value> {
+    precondition(slot < parameterCount)
+    return unsafe UnsafeMutablePointer(mutating: parameters) + slot
+  }
+
+  @inline(never)
+  func kept(_ value: Value, in slot: Int) -> Value { variableMemory.kept(value, in: slot) }
 
   /// A round of a computation's loop: nothing that the one before it made is needed any more, and it may be told to end.
   @inline(__always)
@@ -198,6 +205,10 @@ package struct RandomState: Sendable {
   @inlinable @inline(__always) package subscript(_ index: Int) -> Value {
     precondition(index >= 0 && index < count, "argument index out of range")
     return unsafe base[index]
+  }
+  @inlinable package subscript(_ range: Range<Int>) -> Arguments {
+    precondition(range.lowerBound >= 0 && range.upperBound <= count, "argument index out of range")
+    return unsafe Arguments(base + range.lowerBound, count: range.count)
   }
   @unsafe @inlinable package var pointer: UnsafePointer<Value> { unsafe base }
 }

@@ -8,7 +8,9 @@ package enum TextBeginning {
   case startsWith
 
   package init?(_ function: ScalarFunction) {
-    guard function.routine == 0, function.arguments == [.text, .text] || function.arguments == [.name, .text] else {
+    guard function.routine == 0, function.arguments.count == 2, function.arguments[1] == .text,
+      [.text, .name, .bpchar].contains(function.arguments[0])
+    else {
       return nil
     }
     switch function.symbol ?? function.name {

@@ -74,14 +74,24 @@ package struct ArrayView {
     return bytes[data + start..<data + end]
   }
 
-  /// The element at subscripts counted as SQL does; nil when they are outside or of another number.
-  package func offset(_ subscripts: [Int]) -> Int? {
+  var shape: [(length: Int, lowerBound: Int)] { (0..<dimensions).map { (length($0), lowerBound($0)) } }
+
+  /// The element at subscripts counted as SQL does; nil when they are null, outside or of another number.
+  func offset(_ subscripts: Arguments) -> Int? {
+    Self.offset(subscripts, dimensions: dimensions) { (length($0), lowerBound($0)) }
+  }
+
+  @inline(__always)
+  static func offset(_ subscripts: Arguments, dimensions: Int, _ dimension: (Int) -> (length: Int, lowerBound: Int))
+    -> Int?
+  {
     guard subscripts.count == dimensions, dimensions > 0 else { return nil }
     var offset = 0
-    for (d, subscriptValue) in subscripts.enumerated() {
-      let at = subscriptValue - lowerBound(d)
-      guard at >= 0, at < length(d) else { return nil }
-      offset = offset * length(d) + at
+    for d in 0..<dimensions {
+      let (length, lowerBound) = dimension(d)
+      let at = Int(subscripts[d].int) - lowerBound
+      guard !subscripts[d].isNull, at >= 0, at < length else { return nil }
+      offset = offset * length + at
     }
     return offset
   }
@@ -96,34 +106,52 @@ package struct ArrayView {
     }
   }
 
-  /// The elements of two arrays, copied as they lie; nil unless both have one dimension and no null.
+  /// Stretches of arrays' elements as one array. Without nulls they are copied as they lie.
   static func joined(
-    _ x: ArrayView, _ y: ArrayView, element: TypeID, lowerBound: Int, _ arena: Arena
-  ) throws(SQLError) -> Value? {
-    let (count, size) = (x.count + y.count, x.bytes.count + y.bytes.count - 16)
-    guard x.isPlain, y.isPlain, x.element == element, y.element == element, count <= ArrayBuilder.elementLimit,
-      size < 1 << 30, x.storage.fixedSize.map({ size == 16 + count * $0 }) ?? true
-    else { return nil }
-    try StatementMemory.require(size)
-    // Elements of a fixed size are all data.
-    let (first, second) = x.storage.fixedSize == nil ? (16 + 4 * x.count, 16 + 4 * y.count) : (16, 16)
-    let bytes = unsafe try arena.build(capacity: size) { start in
-      var at = 0
-      for part in [
-        x.bytes[0..<first], y.bytes[16..<second], x.bytes[first..<x.bytes.count], y.bytes[second..<y.bytes.count],
-      ] {
-        unsafe (start + at).copyMemory(from: part.start, byteCount: part.count)
-        at += part.count
-      }
-      unsafe start.storeBytes(of: Int32(count).littleEndian, toByteOffset: 8, as: Int32.self)
-      unsafe start.storeBytes(of: Int32(lowerBound).littleEndian, toByteOffset: 12, as: Int32.self)
-      for place in stride(from: 16, to: second, by: 4) {
-        let end = y.bytes.load(place, as: UInt32.self) &+ UInt32(x.bytes.count - first)
-        unsafe start.storeBytes(of: end.littleEndian, toByteOffset: first + place - 16, as: UInt32.self)
-      }
-      return size
+    _ parts: [(array: ArrayView, elements: Range<Int>)], element: TypeID, dimensions: [(length: Int, lowerBound: Int)],
+    _ arena: Arena
+  ) throws(SQLError) -> Value {
+    let count = parts.reduce(0) { $0 + $1.elements.count }
+    let storage = element.storage
+    guard parts.allSatisfy({ !$0.array.mayHaveNulls && $0.array.storage == storage }) else {
+      try StatementMemory.require(count * MemoryLayout<Value>.stride)
+      var values: [Value] = []
+      values.reserveCapacity(count)
+      for (array, elements) in parts { for index in elements { values.append(try array.value(index)) } }
+      return try ArrayBuilder.make(values, element: element, dimensions: dimensions, arena)
     }
-    return Value(bytes)
+    var dataSize = 0
+    for (array, elements) in parts { dataSize += try array.data(elements).count }
+    let endsSize = storage.fixedSize == nil ? 4 * count : 0
+    return unsafe try ArrayBuilder.build(count, element, dimensions, hasNull: false, endsSize + dataSize, arena) {
+      (body) throws(SQLError) in
+      var (ends, size) = unsafe (body, 0)
+      for (array, elements) in parts {
+        let data = try array.data(elements)
+        unsafe (body + endsSize + size).copyMemory(from: data.start, byteCount: data.count)
+        if endsSize > 0 {
+          let shift = size - array.start(elements.lowerBound)
+          for index in elements {
+            unsafe ends.storeBytes(
+              of: UInt32(truncatingIfNeeded: array.start(index + 1) + shift).littleEndian, as: UInt32.self)
+            unsafe ends += 4
+          }
+        }
+        size += data.count
+      }
+    }
+  }
+
+  /// Where an element of a variable type begins in the data, or the last one ends.
+  private func start(_ index: Int) -> Int { index == 0 ? 0 : Int(bytes.load(body + 4 * index - 4, as: UInt32.self)) }
+
+  private func data(_ elements: Range<Int>) throws(SQLError) -> Bytes {
+    if let size = storage.fixedSize {
+      return bytes[body + size * elements.lowerBound..<body + size * elements.upperBound]
+    }
+    let (data, from, to) = (body + 4 * count, start(elements.lowerBound), start(elements.upperBound))
+    guard from <= to, data + to <= bytes.count else { throw ArrayView.damaged() }
+    return bytes[data + from..<data + to]
   }
 
   /// Nil unless the elements are integers of four or eight bytes, and none is null.
@@ -153,7 +181,6 @@ package struct ArrayView {
     }
     return storage == .int32 ? search(Int32.self) : storage == .int64 ? search(Int64.self) : nil
   }
-  private var isPlain: Bool { dimensions == 1 && bitmap == 0 }
 
   /// PostgreSQL's array_cmp: elements, then the number of them, then the dimensions.
   static func compare(_ a: Bytes, _ b: Bytes) -> Int {
@@ -213,47 +240,59 @@ package enum ArrayBuilder {
   package static func make(
     _ values: [Value], element: TypeID, dimensions: [(length: Int, lowerBound: Int)], _ arena: Arena
   ) throws(SQLError) -> Value {
+    let storage = element.storage
+    var (hasNull, dataSize) = (false, 0)
+    for value in values {
+      if value.isNull {
+        hasNull = true
+      } else if storage.fixedSize == nil {
+        dataSize += RowLayout.size(of: value, storage)
+      }
+    }
+    let (bitmapSize, stride) = (hasNull ? (values.count + 7) / 8 : 0, storage.fixedSize ?? 4)
+    let data = bitmapSize + stride * values.count
+    return unsafe try build(values.count, element, dimensions, hasNull: hasNull, data + dataSize, arena) { body in
+      if hasNull { unsafe body.initializeMemory(as: UInt8.self, repeating: 0, count: data) }
+      var end = 0
+      for (index, value) in values.enumerated() {
+        let own = unsafe body + bitmapSize + stride * index
+        if value.isNull {
+          unsafe body.assumingMemoryBound(to: UInt8.self)[index / 8] |= 1 << UInt8(index & 7)
+        } else {
+          end += unsafe RowLayout.write(value, storage, at: storage.fixedSize == nil ? body + data + end : own)
+        }
+        if storage.fixedSize == nil { unsafe own.storeBytes(of: UInt32(end).littleEndian, as: UInt32.self) }
+      }
+    }
+  }
+
+  /// Checks the limits and writes the head; `fill` writes the `size` bytes behind that.
+  @unsafe @inline(__always)
+  fileprivate static func build(
+    _ count: Int, _ element: TypeID, _ dimensions: [(length: Int, lowerBound: Int)], hasNull: Bool, _ size: Int,
+    _ arena: Arena, _ fill: (UnsafeMutableRawPointer) throws(SQLError) -> Void
+  ) throws(SQLError) -> Value {
     guard dimensions.count <= 6 else {
       throw SQLError(
         .programLimit, "number of array dimensions (\(dimensions.count)) exceeds the maximum allowed (6)")
     }
-    guard values.count <= elementLimit else {
-      throw SQLError(.programLimit, "array size exceeds the maximum allowed (\(elementLimit))")
+    guard count <= elementLimit, size < 1 << 30 else {
+      let limit = count > elementLimit ? elementLimit : 1 << 30 - 1
+      throw SQLError(.programLimit, "array size exceeds the maximum allowed (\(limit))")
     }
-    let storage = TypeTable.storage(of: element)
-    try StatementMemory.require(values.count * (storage.fixedSize ?? 16))
-    var buffer = ByteBuffer(capacity: 24 + values.count * (storage.fixedSize ?? 16))
-    let hasNull = values.contains { $0.isNull }
-    buffer.append(little: element.rawValue)
-    buffer.append(UInt8(dimensions.count))
-    buffer.append(hasNull ? 1 as UInt8 : 0)
-    buffer.append(little: UInt16(0))
-    for (length, lowerBound) in dimensions {
-      buffer.append(little: Int32(length))
-      buffer.append(little: Int32(truncatingIfNeeded: lowerBound))
+    try StatementMemory.require(size)
+    let head = 8 + 8 * dimensions.count
+    let start = unsafe arena.allocate(head + size)
+    func put(_ word: Int, at offset: Int) {
+      unsafe start.storeBytes(of: UInt32(truncatingIfNeeded: word).littleEndian, toByteOffset: offset, as: UInt32.self)
     }
-    if hasNull {
-      let bitmap = buffer.count
-      buffer.append(repeating: 0, count: (values.count + 7) / 8)
-      for (index, value) in values.enumerated() where value.isNull {
-        buffer[bitmap + index / 8] |= 1 << UInt8(index & 7)
-      }
+    put(Int(element.rawValue), at: 0)
+    put(dimensions.count | (hasNull ? 1 << 8 : 0), at: 4)
+    for (d, (length, lowerBound)) in dimensions.enumerated() {
+      put(length, at: 8 + 8 * d)
+      put(lowerBound, at: 12 + 8 * d)
     }
-    if storage.fixedSize != nil {
-      for value in values { RowLayout.appendFixed(value, storage, &buffer) }
-    } else {
-      var end = 0
-      for value in values {
-        if !value.isNull { end += storage == .numeric ? NumericCodec.packedSize(value) : value.bytes.count }
-        guard end < 1 << 30 else {
-          throw SQLError(.programLimit, "array size exceeds the maximum allowed (1073741823)")
-        }
-        buffer.append(little: UInt32(end))
-      }
-      for value in values where !value.isNull {
-        if storage == .numeric { NumericCodec.pack(value, into: &buffer) } else { buffer.append(value.bytes) }
-      }
-    }
-    return Value(buffer.copied(into: arena))
+    unsafe try fill(start + head)
+    return unsafe Value(Bytes(start: start, count: head + size))
   }
 }

@@ -29,20 +29,31 @@ public import Syntax
   }
 
   package static func pack(_ value: Value, into buffer: inout ByteBuffer) {
-    switch value.kind {
-    case .bigNumeric: buffer.append(value.bytes)
-    case .numeric:
-      if let special = value.numericSpecial {
-        buffer.append(0x1f + special.rawValue)
-        return
-      }
-      buffer.append(UInt8(truncatingIfNeeded: value.displayScale))
-      var rest = value.mantissa
-      for _ in 0..<mantissaSize(value.mantissa) {
-        buffer.append(UInt8(truncatingIfNeeded: rest))
-        rest >>= 8
-      }
-    default: preconditionFailure("not a numeric")
+    if value.kind == .bigNumeric { buffer.append(value.bytes) } else { pack(small: value) { buffer.append($0) } }
+  }
+
+  /// Writes `packedSize` bytes, and returns that.
+  @unsafe static func pack(_ value: Value, at start: UnsafeMutableRawPointer) -> Int {
+    var count = value.bytes.count
+    if value.kind == .bigNumeric {
+      unsafe start.copyMemory(from: value.bytes.start, byteCount: count)
+      return count
+    }
+    pack(small: value) { byte in
+      unsafe start.storeBytes(of: byte, toByteOffset: count, as: UInt8.self)
+      count += 1
+    }
+    return count
+  }
+
+  @inline(__always) private static func pack(small value: Value, _ append: (UInt8) -> Void) {
+    precondition(value.kind == .numeric, "not a numeric")
+    if let special = value.numericSpecial { return append(0x1f + special.rawValue) }
+    append(UInt8(truncatingIfNeeded: value.displayScale))
+    var rest = value.mantissa
+    for _ in 0..<mantissaSize(value.mantissa) {
+      append(UInt8(truncatingIfNeeded: rest))
+      rest >>= 8
     }
   }
 

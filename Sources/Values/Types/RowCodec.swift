@@ -164,6 +164,27 @@ package struct RowLayout: Sendable {
     }
   }
 
+  /// What a value that is not null takes in an array or a record.
+  @inline(__always) static func size(of value: Value, _ storage: StorageClass) -> Int {
+    storage.fixedSize ?? (storage == .numeric ? NumericCodec.packedSize(value) : value.bytes.count)
+  }
+
+  /// Writes so many bytes, and returns their number.
+  @unsafe @inline(__always)
+  static func write(_ value: Value, _ storage: StorageClass, at start: UnsafeMutableRawPointer) -> Int {
+    if storage == .numeric { return unsafe NumericCodec.pack(value, at: start) }
+    guard let size = storage.fixedSize else {
+      unsafe start.copyMemory(from: value.bytes.start, byteCount: value.bytes.count)
+      return value.bytes.count
+    }
+    if storage == .fixed16, value.bytes.count != size {
+      unsafe start.initializeMemory(as: UInt8.self, repeating: 0, count: size)
+    } else {
+      unsafe store(value, storage, at: start)
+    }
+    return size
+  }
+
   /// Writes the first `count` columns of a row to `output`; their bytes stay borrowed from `bytes`. For many rows a
   /// `RowDecoder` is worth its making.
   @unsafe package func decode(_ bytes: Bytes, into output: UnsafeMutablePointer<Value>, count: Int) throws(SQLError) {

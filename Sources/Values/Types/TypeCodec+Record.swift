@@ -131,6 +131,41 @@ package struct RecordView {
     return found
   }
 
+  /// Writes what a record, whose flags are there, says of a field.
+  @unsafe @inline(__always)
+  fileprivate static func describe(
+    _ index: Int, _ type: TypeID, end: Int, isNull: Bool, in record: UnsafeMutableRawPointer
+  ) {
+    let mark = isNull ? UInt64(RecordView.isNull) : 0
+    let isInEnd = unsafe record.load(fromByteOffset: 1, as: UInt8.self) & marksEnds != 0
+    let entry = UInt64(type.rawValue) | UInt64(end) << 32 | mark << (isInEnd ? 32 : 0)
+    unsafe record.storeBytes(of: entry.littleEndian, toByteOffset: 4 + 8 * index, as: UInt64.self)
+  }
+
+  /// With another field, and the rest copied as it lies; nil unless it has these types and no flags.
+  fileprivate func replacing(_ place: Int, by field: Value, _ types: [SQLType], _ arena: Arena) throws(SQLError)
+    -> Value?
+  {
+    guard bytes[1] == 0, count == types.count else { return nil }
+    for index in 0..<count where bytes.load(4 + 8 * index, as: UInt32.self) & ~Self.isNull != types[index].id.rawValue {
+      return nil
+    }
+    let (data, type) = (4 + 8 * count, types[place].id)
+    let (from, to) = (data + start(place), data + end(place))
+    guard from <= to, to <= bytes.count else { throw RecordView.damaged() }
+    let more = try TypeCodec.fieldSize(field, type, beside: bytes.count - data - (to - from)) - (to - from)
+    let copy = unsafe arena.allocate(bytes.count + more)
+    unsafe copy.copyMemory(from: bytes.start, byteCount: from)
+    if !field.isNull { _ = unsafe RowLayout.write(field, type.storage, at: copy + from) }
+    unsafe (copy + to + more).copyMemory(from: bytes.start + to, byteCount: bytes.count - to)
+    unsafe Self.describe(place, type, end: end(place) + more, isNull: field.isNull, in: copy)
+    for index in place + 1..<count where more != 0 {
+      let moved = UInt32(truncatingIfNeeded: end(index) + more)
+      unsafe copy.storeBytes(of: moved.littleEndian, toByteOffset: 8 + 8 * index, as: UInt32.self)
+    }
+    return unsafe Value(Bytes(start: copy, count: bytes.count + more))
+  }
+
   /// The field's name, if the record says one.
   package func name(_ index: Int) -> String? {
     guard bytes[1] & RecordView.hasNames != 0, count > 0 else { return nil }
@@ -196,37 +231,54 @@ extension TypeCodec {
   package static func makeRecord(
     _ values: Arguments, _ types: [SQLType], _ arena: Arena, names: [UInt8] = []
   ) throws(SQLError) -> Value {
-    var data = ByteBuffer(capacity: 64)
-    var buffer = ByteBuffer(capacity: 4 + 8 * values.count + 64)
     guard values.count <= 1664 else { throw SQLError(.tooManyColumns, "ROW expressions can have at most 1664 entries") }
-    buffer.append(RecordView.form)
-    let marksEnds = (0..<values.count).contains { types[$0].id.isOfDefinedRanges }
-    let flags: UInt8 = (names.isEmpty ? 0 : RecordView.hasNames) | (marksEnds ? RecordView.marksEnds : 0)
-    buffer.append(flags)
-    buffer.append(little: UInt16(values.count))
+    func type(_ index: Int) -> TypeID { types[index].id == .unknown ? .text : types[index].id }
+    var (size, marksEnds) = (0, false)
     for index in 0..<values.count {
-      let (value, type) = (values[index], types[index].id == .unknown ? TypeID.text : types[index].id)
-      if !value.isNull {
-        let storage = type.storage
-        if storage.fixedSize != nil {
-          RowLayout.appendFixed(value, storage, &data)
-        } else if storage == .numeric {
-          NumericCodec.pack(value, into: &data)
-        } else {
-          try checkNesting(value, type, levels: mostNestedRecords - 1)
-          data.append(value.bytes)
-        }
-        guard data.count < 1 << 30 else {
-          throw SQLError(.programLimit, "row is too big: size \(data.count), maximum size \((1 << 30) - 1)")
-        }
-      }
-      let mark = value.isNull ? RecordView.isNull : 0
-      buffer.append(little: type.rawValue | (marksEnds ? 0 : mark))
-      buffer.append(little: UInt32(data.count) | (marksEnds ? mark : 0))
+      marksEnds = marksEnds || type(index).isOfDefinedRanges
+      size += try fieldSize(values[index], type(index), beside: size)
     }
-    buffer.append(data.bytes)
-    buffer.append(names)
-    return Value(buffer.copied(into: arena))
+    let data = 4 + 8 * values.count
+    let start = unsafe arena.allocate(data + size + names.count)
+    let flags: UInt8 = (names.isEmpty ? 0 : RecordView.hasNames) | (marksEnds ? RecordView.marksEnds : 0)
+    unsafe start.storeBytes(of: RecordView.form, as: UInt8.self)
+    unsafe start.storeBytes(of: flags, toByteOffset: 1, as: UInt8.self)
+    unsafe start.storeBytes(of: UInt16(values.count).littleEndian, toByteOffset: 2, as: UInt16.self)
+    var end = 0
+    for index in 0..<values.count {
+      let (value, type) = (values[index], type(index))
+      if !value.isNull { end += unsafe RowLayout.write(value, type.storage, at: start + data + end) }
+      unsafe RecordView.describe(index, type, end: end, isNull: value.isNull, in: start)
+    }
+    for (place, byte) in names.enumerated() {
+      unsafe start.storeBytes(of: byte, toByteOffset: data + size + place, as: UInt8.self)
+    }
+    return unsafe Value(Bytes(start: start, count: data + size + names.count))
+  }
+
+  /// A value of a composite type with another field. The others of one that is null are null.
+  package static func record(
+    _ old: Value, with field: Value, at place: Int, _ types: [SQLType], _ arena: Arena
+  ) throws(SQLError) -> Value {
+    let view = old.isNull ? nil : try RecordView(old.bytes)
+    defer { withExtendedLifetime(view) {} }
+    if let changed = try view?.replacing(place, by: field, types, arena) { return changed }
+    let fields = try types.indices.map { (index) throws(SQLError) in
+      index == place ? field : try view?.value(index, expecting: types[index].id.storage.inValues.rawValue) ?? .null
+    }
+    return try makeRecord(fields, types, arena)
+  }
+
+  /// What a field takes, if a record may have it beside so many bytes of others.
+  @inline(__always)
+  fileprivate static func fieldSize(_ value: Value, _ type: TypeID, beside others: Int) throws(SQLError) -> Int {
+    if value.isNull { return 0 }
+    let size = RowLayout.size(of: value, type.storage)
+    if size > mostNestedRecords { try checkNesting(value, type, levels: mostNestedRecords - 1) }
+    guard others + size < 1 << 30 else {
+      throw SQLError(.programLimit, "row is too big: size \(others + size), maximum size \((1 << 30) - 1)")
+    }
+    return size
   }
 
   /// Comparing and hashing recurse, and cannot fail. So a loop may not wrap a record in another without end.

@@ -33,6 +33,39 @@ import Transactions
     #expect(session.lines("COMMIT").last == "COMMIT")
   }
 
+  @Test func aCursorIsPlannedForItsFirstRows() throws {
+    let (_, session) = try start(5000)
+    func sorts(_ start: String) -> Bool {
+      session.lines("EXPLAIN \(start) SELECT * FROM t ORDER BY k").contains { $0.contains("Sort") }
+    }
+    _ = session.lines("ANALYZE t")
+    #expect(sorts("") && sorts("DECLARE c CURSOR WITH HOLD FOR"))
+    #expect(!sorts("DECLARE c CURSOR FOR"))
+    _ = session.lines("SET cursor_tuple_fraction = 1")
+    #expect(sorts("DECLARE c CURSOR FOR"))
+  }
+
+  /// A sort would try the condition on the rows for which it fails.
+  @Test func selectIntoIsPlannedForOneRow() throws {
+    let (_, session) = try start(5000)
+    let query = "SELECT * INTO r FROM t WHERE length(v) / k >= 0 ORDER BY k DESC"
+    #expect(session.lines("ANALYZE t; DO $$ DECLARE r t; BEGIN \(query); ASSERT r.k = 9; END $$").last == "DO")
+  }
+
+  /// The function's statement asks for a newer snapshot, and must not give up the cursor's for it.
+  @Test func aFunctionOfACursorMeetsAnAlteredTable() throws {
+    let (sql, session) = try start(3)
+    _ = session.lines(
+      """
+      CREATE TABLE u AS SELECT 100 AS n;
+      CREATE FUNCTION plus(i int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN (SELECT n + i FROM u FOR SHARE); END'
+      """)
+    _ = session.lines("BEGIN; DECLARE c CURSOR FOR SELECT plus(id) FROM t")
+    #expect(sql.session().lines("ALTER TABLE u ADD m int") == ["ALTER TABLE"])
+    #expect(session.lines("FETCH c").contains { $0.hasPrefix("ERROR 40001") })
+    #expect(session.lines("ROLLBACK; SELECT plus(1)").last == "101")
+  }
+
   @Test func aLimitEndsARecursion() throws {
     let (_, session) = try start(1)
     let query = "WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM r) SELECT n FROM r LIMIT 3"

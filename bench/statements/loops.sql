@@ -1,0 +1,78 @@
+-- 1 FOR over a query, into a record
+SELECT over_records();
+
+-- 2 the same into a variable of the table's type
+SELECT over_rows();
+
+-- 3 FETCH in a loop
+SELECT by_fetching();
+
+-- 4 FOREACH
+SELECT over_elements();
+
+-- 5 fields of a row variable
+SELECT setting_fields();
+
+-- 6 CALL in a loop
+SELECT calling();
+
+-- 7 ASSERT and RAISE DEBUG
+SELECT asserting();
+
+-- 8 an array of texts that grows
+SELECT gathering_texts();
+
+-- 9 an array of rows that grows
+SELECT gathering_rows();
+
+-- 10 an array that a function's results fill
+SELECT gathering_calls();
+
+-- 11 sums in an array of numerics
+SELECT summing_buckets();
+
+-- 12 fields of an array's elements
+SELECT counting_in_rows();
+
+-- 13 a matrix
+SELECT filling_a_matrix();
+
+-- 14 SELECT INTO without LIMIT
+SELECT newest_sale();
+
+-- 15 a polymorphic function for each row
+SELECT sum(itself(id)) FROM sale;
+
+-- 16 RETURN QUERY of a table
+SELECT count(*), sum(total) FROM all_sales();
+
+-- 17 the first rows of a cursor over a join
+BEGIN;
+DECLARE c CURSOR FOR SELECT s.id, b.name FROM sale s JOIN buyer b ON b.id = s.buyer ORDER BY made;
+FETCH 100 FROM c;
+COMMIT;
+
+-- 18 the first rows of a cursor that calls a function
+BEGIN;
+DECLARE c CURSOR FOR SELECT id, region_of(buyer) FROM sale ORDER BY id;
+FETCH 100 FROM c;
+COMMIT;
+
+-- 19 all rows of a cursor, in the order of an index
+BEGIN;
+DECLARE c CURSOR FOR SELECT id, total FROM sale ORDER BY note;
+FETCH ALL FROM c;
+COMMIT;
+
+-- 20 a document's elements, sorted beside a member of it
+SELECT body ->> 'by', item ->> 'note' FROM parcel, jsonb_array_elements(body -> 'items') item ORDER BY 2;
+
+-- 21 the beginning of a long text for each of its partners, sorted
+SELECT b.name, left(p.words, 8) FROM parcel p JOIN buyer b ON b.id % 5 = p.id ORDER BY b.name;
+
+-- 22 the beginning of a char(n)
+SELECT count(*) FROM sale WHERE code LIKE 'ab%';
+
+-- 23 slices, stacks and casts of short arrays
+SELECT sum(cardinality(a[2:]) + cardinality(ARRAY[a, a]) + cardinality(a::bigint[]) + cardinality(array_remove(a, 7)))
+FROM (SELECT ARRAY[id, buyer, 7] AS a FROM sale OFFSET 0) s;
