@@ -191,28 +191,30 @@ private struct IntervalParser {
     let (_, fraction) = point < text.count ? try number(text.dropFirst(point)) : (0, 0)
     guard numbers[0] < 1 << 42, numbers[1] < 60, numbers[2] <= 60 else { throw outOfRange() }
     let seconds = Int128(numbers[0]) * 3600 + Int128(numbers[1]) * 60 + Int128(numbers[2])
-    return seconds * 1_000_000 + Int128((fraction * 1e6).rounded(.toNearestOrEven))
+    return seconds * 1_000_000 + Int128(Int64((fraction * 1e6).rounded(.toNearestOrEven)))
   }
 
   // MARK: Sums
 
   /// Adds so much of a unit. A part of a month goes to days, of a day to microseconds, of a year to months.
   private mutating func add(_ whole: Int128, _ fraction: Double, _ unit: Unit) {
+    // Floats go through Int64, which holds any fraction of a unit: the library converts to and from Int128 in generic code.
     func time(_ fraction: Double, _ perUnit: Double) -> Int128 {
       let exact = fraction * perUnit
       let truncated = exact.rounded(.towardZero)
       let rest = exact - truncated
-      return Int128(truncated) + (rest > 0.5 ? 1 : rest < -0.5 ? -1 : 0)
+      return Int128(Int64(truncated)) + (rest > 0.5 ? 1 : rest < -0.5 ? -1 : 0)
     }
-    func addTime(_ perUnit: Int128) { micros += whole * perUnit + time(fraction, Double(perUnit)) }
+    func addTime(_ perUnit: Int64) { micros += whole * Int128(perUnit) + time(fraction, Double(perUnit)) }
     func addDays(_ perUnit: Double) {
       let exact = fraction * perUnit
       let wholeDays = exact.rounded(.towardZero)
-      days += Int128(wholeDays)
+      days += Int128(Int64(wholeDays))
       micros += time(exact - wholeDays, 86_400e6)
     }
-    func addYears(_ perUnit: Int128) {
-      months += whole * perUnit * 12 + Int128((fraction * Double(perUnit) * 12).rounded(.toNearestOrEven))
+    func addYears(_ perUnit: Int64) {
+      months +=
+        whole * Int128(perUnit) * 12 + Int128(Int64((fraction * Double(perUnit) * 12).rounded(.toNearestOrEven)))
     }
     switch unit {
     case .microsecond: addTime(1)
