@@ -379,7 +379,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     } else {
       // It has ended meanwhile.
       unsafe hold = nil
-      manager.release(own)
+      if !aside.outside.isHoldLent { manager.release(own) }
     }
   }
 

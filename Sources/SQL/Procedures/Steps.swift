@@ -1,7 +1,7 @@
 internal import Syntax
 internal import Values
 
-// Steps one after the other. What only computes (assignments to scalars, IF, loops over neither rows nor arrays) is made into
+// Steps one after the other. What only computes (assignments, IF, plain blocks, loops over neither rows nor arrays) is made into
 // one program of instructions when it is first reached: see `ComputationCompiler`. The rest is run step by step.
 
 final class Steps {
