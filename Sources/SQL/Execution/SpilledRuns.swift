@@ -37,6 +37,9 @@ final class TemporaryFile {
   }
 
   func append(_ bytes: [UInt8]) throws(SQLError) {
+    // Rows that share long values in memory may take far more than work_mem here.
+    var meter = StopMeter(watchesMemory: false)
+    try meter.spend(bytes.count)
     guard sizeBytes + UInt64(bytes.count) <= limitBytes else {
       throw SQLError(.configurationLimit, "temporary file size exceeds temp_file_limit")
     }

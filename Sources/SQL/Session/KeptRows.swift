@@ -120,16 +120,18 @@ final class KeptRows {
     if file == nil { file = try makeFile() }
     guard let file else { return }
     var bytes: [UInt8] = []
-    var first = 0
+    // A function may catch an error of the file, and go on.
+    var (first, written) = (0, [Chunk]())
     for row in 0..<recent.count {
       SpilledRuns.encode(recent, row, &bytes)
       guard bytes.count >= Self.chunkSizeBytes || row == recent.count - 1 else { continue }
       let start = file.sizeBytes
       try file.append(bytes)
-      chunks.append(Chunk(first: spilled + first, range: start..<file.sizeBytes))
+      written.append(Chunk(first: spilled + first, range: start..<file.sizeBytes))
       bytes.removeAll(keepingCapacity: true)
       first = row + 1
     }
+    chunks += written
     spilled += recent.count
     // A new one: an emptied store would keep its memory, and be over the limit at the next row.
     recent = RowStore(width: width, limitBytes: limitBytes)
