@@ -112,14 +112,10 @@ extension FunctionRegistry {
       (a, element, arena) throws(SQLError) in
       if a[0].isNull { return .null }
       let (view, order) = (try ArrayView(a[0].bytes), ValueOrder(element))
-      guard view.dimensions <= 1 else {
-        throw SQLError(.featureNotSupported, "removing elements from multidimensional arrays is not supported")
-      }
       var values = try view.values
       values.removeAll { ArrayLibrary.isSame($0, a[1], order) }
       if values.count == view.count { return a[0] }
-      return try ArrayBuilder.make(
-        values, element: element, dimensions: values.isEmpty ? [] : [(values.count, view.lowerBound(0))], arena)
+      return try ArrayBuilder.make(values, element: element, arena)
     }
     withElement(
       "array_replace", [.anycompatiblearray, .anycompatible, .anycompatible], .anycompatiblearray, arrayAt: 0
