@@ -2,40 +2,40 @@
 from collections.abc import Iterable
 
 SCHEMA = """
-CREATE TABLE buyer (id int PRIMARY KEY, name text);
-INSERT INTO buyer SELECT i, 'name' || i FROM generate_series(1, 10000) i;
-CREATE TABLE sale (id int PRIMARY KEY, buyer int, made timestamptz, total numeric(10, 2), code char(10), note text);
-INSERT INTO sale
+CREATE TABLE patron (id int PRIMARY KEY, name text);
+INSERT INTO patron SELECT i, 'name' || i FROM generate_series(1, 10000) i;
+CREATE TABLE receipt (id int PRIMARY KEY, patron int, made timestamptz, total numeric(10, 2), code char(10), note text);
+INSERT INTO receipt
 SELECT i, 1 + i::bigint * 7919 % 10000, timestamptz '2024-01-01 00:00+00' + i * interval '1 minute', i * 37 % 100000 / 100.0,
   left(md5(i::text), 8), md5(i::text)
 FROM generate_series(1, 100000) i;
-CREATE TABLE parcel AS
+CREATE TABLE crate AS
 SELECT id % 5 AS id, string_agg(note, ' ' ORDER BY id) AS words,
   jsonb_build_object('by', id % 5, 'items', jsonb_agg(jsonb_build_object('id', id, 'note', note) ORDER BY id)) AS body
-FROM sale WHERE id <= 5000 GROUP BY id % 5;
+FROM receipt WHERE id <= 5000 GROUP BY id % 5;
 CREATE TYPE tally AS (n int, label text);
 
 CREATE FUNCTION label_of(n int) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN n::text; END';
 CREATE FUNCTION region_of(n int) RETURNS int LANGUAGE plpgsql STABLE AS 'BEGIN RETURN n % 50; END';
 CREATE FUNCTION itself(x anyelement) RETURNS anyelement LANGUAGE plpgsql AS 'BEGIN RETURN x; END';
-CREATE FUNCTION all_sales() RETURNS SETOF sale LANGUAGE plpgsql AS 'BEGIN RETURN QUERY SELECT * FROM sale; END';
+CREATE FUNCTION all_receipts() RETURNS SETOF receipt LANGUAGE plpgsql AS 'BEGIN RETURN QUERY SELECT * FROM receipt; END';
 CREATE PROCEDURE add_to(INOUT total bigint, n int) LANGUAGE plpgsql AS 'BEGIN total := total + n; END';
 """
 
 # Functions by name: their variables, and steps that leave an answer in `n`.
 FUNCTIONS = {
-    "over_records": ("r record", "FOR r IN SELECT * FROM sale LOOP n := n + r.buyer; END LOOP"),
-    "over_rows": ("r sale", "FOR r IN SELECT * FROM sale LOOP n := n + r.buyer; END LOOP"),
-    "by_fetching": ("r record; c CURSOR FOR SELECT * FROM sale",
-                    "OPEN c; LOOP FETCH c INTO r; EXIT WHEN NOT FOUND; n := n + r.buyer; END LOOP; CLOSE c"),
+    "over_records": ("r record", "FOR r IN SELECT * FROM receipt LOOP n := n + r.patron; END LOOP"),
+    "over_rows": ("r receipt", "FOR r IN SELECT * FROM receipt LOOP n := n + r.patron; END LOOP"),
+    "by_fetching": ("r record; c CURSOR FOR SELECT * FROM receipt",
+                    "OPEN c; LOOP FETCH c INTO r; EXIT WHEN NOT FOUND; n := n + r.patron; END LOOP; CLOSE c"),
     "over_elements": ("a int[] := ARRAY(SELECT generate_series(1, 1000)); x int",
                       "FOR i IN 1..300 LOOP FOREACH x IN ARRAY a LOOP n := n + x; END LOOP; END LOOP"),
-    "setting_fields": ("r sale", "FOR i IN 1..100000 LOOP r.id := i; r.note := 'x'; n := n + r.id; END LOOP"),
+    "setting_fields": ("r receipt", "FOR i IN 1..100000 LOOP r.id := i; r.note := 'x'; n := n + r.id; END LOOP"),
     "calling": ("step int := 2", "FOR i IN 1..30000 LOOP CALL add_to(n, step); END LOOP"),
     "asserting": ("lowest int := 0", "FOR i IN 1..100000 LOOP ASSERT i > lowest; RAISE DEBUG 'at %', i; n := n + 1; END LOOP"),
     "gathering_texts": ("a text[]", "FOR i IN 1..50000 LOOP a := a || ('number ' || i); END LOOP; n := length(a::text)"),
-    "gathering_rows": ("a sale[]; r sale",
-                       "FOR r IN SELECT * FROM sale WHERE id <= 20000 LOOP a := a || r; END LOOP; n := cardinality(a)"),
+    "gathering_rows": ("a receipt[]; r receipt",
+                       "FOR r IN SELECT * FROM receipt WHERE id <= 20000 LOOP a := a || r; END LOOP; n := cardinality(a)"),
     "gathering_calls": ("a text[]", "FOR i IN 1..20000 LOOP a[i] := label_of(i); END LOOP; n := length(a::text)"),
     "summing_buckets": ("a numeric[] := array_fill(0, ARRAY[20000])",
                         "FOR i IN 1..50000 LOOP a[1 + i * 7 % 20000] := a[1 + i * 7 % 20000] + i / 4.0; END LOOP; n := a[8]"),
@@ -44,13 +44,13 @@ FUNCTIONS = {
     "filling_a_matrix": ("a int[] := array_fill(0, ARRAY[400, 400])",
                          "FOR i IN 2..400 LOOP FOR j IN 2..400 LOOP a[i][j] := least(a[i - 1][j], a[i][j - 1]) + 1; END LOOP; "
                          "END LOOP; n := a[400][400]"),
-    "newest_sale": ("r sale", "FOR i IN 1..20 LOOP SELECT * INTO r FROM sale ORDER BY made DESC; n := n + r.id; END LOOP"),
+    "newest_receipt": ("r receipt", "FOR i IN 1..20 LOOP SELECT * INTO r FROM receipt ORDER BY made DESC; n := n + r.id; END LOOP"),
 }
 SCHEMA += "".join(
     f"CREATE FUNCTION {name}(OUT n bigint) LANGUAGE plpgsql AS $$ DECLARE {variables}; BEGIN n := 0; {steps}; END $$;\n"
     for name, (variables, steps) in FUNCTIONS.items())
 
-INDEXES = "CREATE INDEX ON sale (made); CREATE INDEX ON sale (code); CREATE INDEX ON sale (note);"
+INDEXES = "CREATE INDEX ON receipt (made); CREATE INDEX ON receipt (code); CREATE INDEX ON receipt (note);"
 
 
 def rows(scale: float) -> list[tuple[str, Iterable[tuple]]]:

@@ -38,41 +38,41 @@ SELECT counting_in_rows();
 SELECT filling_a_matrix();
 
 -- 14 SELECT INTO without LIMIT
-SELECT newest_sale();
+SELECT newest_receipt();
 
 -- 15 a polymorphic function for each row
-SELECT sum(itself(id)) FROM sale;
+SELECT sum(itself(id)) FROM receipt;
 
 -- 16 RETURN QUERY of a table
-SELECT count(*), sum(total) FROM all_sales();
+SELECT count(*), sum(total) FROM all_receipts();
 
 -- 17 the first rows of a cursor over a join
 BEGIN;
-DECLARE c CURSOR FOR SELECT s.id, b.name FROM sale s JOIN buyer b ON b.id = s.buyer ORDER BY made;
+DECLARE c CURSOR FOR SELECT s.id, b.name FROM receipt s JOIN patron b ON b.id = s.patron ORDER BY made;
 FETCH 100 FROM c;
 COMMIT;
 
 -- 18 the first rows of a cursor that calls a function
 BEGIN;
-DECLARE c CURSOR FOR SELECT id, region_of(buyer) FROM sale ORDER BY id;
+DECLARE c CURSOR FOR SELECT id, region_of(patron) FROM receipt ORDER BY id;
 FETCH 100 FROM c;
 COMMIT;
 
 -- 19 all rows of a cursor, in the order of an index
 BEGIN;
-DECLARE c CURSOR FOR SELECT id, total FROM sale ORDER BY note;
+DECLARE c CURSOR FOR SELECT id, total FROM receipt ORDER BY note;
 FETCH ALL FROM c;
 COMMIT;
 
 -- 20 a document's elements, sorted beside a member of it
-SELECT body ->> 'by', item ->> 'note' FROM parcel, jsonb_array_elements(body -> 'items') item ORDER BY 2;
+SELECT body ->> 'by', item ->> 'note' FROM crate, jsonb_array_elements(body -> 'items') item ORDER BY 2;
 
 -- 21 the beginning of a long text for each of its partners, sorted
-SELECT b.name, left(p.words, 8) FROM parcel p JOIN buyer b ON b.id % 5 = p.id ORDER BY b.name;
+SELECT b.name, left(p.words, 8) FROM crate p JOIN patron b ON b.id % 5 = p.id ORDER BY b.name;
 
 -- 22 the beginning of a char(n)
-SELECT count(*) FROM sale WHERE code LIKE 'ab%';
+SELECT count(*) FROM receipt WHERE code LIKE 'ab%';
 
 -- 23 slices, stacks and casts of short arrays
 SELECT sum(cardinality(a[2:]) + cardinality(ARRAY[a, a]) + cardinality(a::bigint[]) + cardinality(array_remove(a, 7)))
-FROM (SELECT ARRAY[id, buyer, 7] AS a FROM sale OFFSET 0) s;
+FROM (SELECT ARRAY[id, patron, 7] AS a FROM receipt OFFSET 0) s;
