@@ -15,6 +15,8 @@ final class CompactionControl: @unchecked Sendable {
   private let stopping = Atomic<Bool>(false)
   /// Changes whenever there may be something to do.
   private let signal = FutexWord()
+  /// Counts their beginnings and ends: it is odd while one runs.
+  let turns = FutexWord()
   private let thread = Mutex<pthread_t?>(nil)
 
   var isStopping: Bool { stopping.load(ordering: .relaxed) }
@@ -25,7 +27,14 @@ final class CompactionControl: @unchecked Sendable {
   func run<T: Sendable>(_ body: () throws(StorageError) -> T) throws(StorageError) -> T {
     guard !isStopping else { throw .closed }
     do throws(StorageError) {
-      let result = try running.withLock { (_) throws(StorageError) in try body() }
+      let result = try running.withLock { (_) throws(StorageError) in
+        turns.increment()
+        defer {
+          turns.increment()
+          turns.wake()
+        }
+        return try body()
+      }
       state.withLock { $0.lastError = nil }
       return result
     } catch {

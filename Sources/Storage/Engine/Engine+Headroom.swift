@@ -39,14 +39,15 @@ extension Engine {
   /// Whether commits are being refused for want of space.
   package var isShortOfSpace: Bool { headroom.isShort.load(ordering: .relaxed) }
 
-  /// Why a commit cannot be taken; nil where it can. On a disk that is nearly full this may wait for a flush.
+  /// Why a commit cannot be taken; nil where it can. On a disk that is nearly full this may wait for a flush or a merge.
   ///
   /// - Parameter staged: records that the commit takes in: its flush writes them once more.
   package func lackOfRoom(batchSizeBytes: Int, staged: KeyRange?, _ claim: () -> RoomClaim) -> String? {
     if let failure = failingFlush(claim) { return refuse("tables cannot be written: \(failure)") }
     let wanted = UInt64(2 * batchSizeBytes) + (staged.flatMap { try? store.current.sizeBytes(of: $0) } ?? 0)
     var hasFlushed = false
-    while let free = store.freeSizeBytes {
+    let deadline = LinuxClock().bootNanoseconds + Self.mostWaitNanoseconds
+    while case let turn = store.compaction.turns.load(), let free = store.freeSizeBytes {
       let (unflushed, takesStaged) = unflushed()
       let kept = store.headroomBytes
       let needed = wanted + unflushed + kept
@@ -55,7 +56,8 @@ extension Engine {
         allow(Int(min((free - needed) / 8, 16 << 20)))
         return nil
       }
-      switch claim() {
+      let claim = claim()
+      switch claim {
       case .dropping: return nil
       case .deleting where free + (kept - options.leastFreeSizeBytes / 2) / 2 >= needed: return nil
       default: break
@@ -64,6 +66,7 @@ extension Engine {
       guard !hasFlushed, !takesStaged, unflushed > 256 << 10, free > unflushed / 2,
         !headroom.isFlushFailing.load(ordering: .relaxed)
       else {
+        if claim == .deleting, awaitCompaction(turn, until: deadline) { continue }
         return refuse(
           "the disk of \(store.directory) has \(free >> 20) MiB free, and this commit needs \(needed >> 20 + 1) MiB, "
             + "of which \(kept >> 20) are kept for giving space back")
@@ -73,6 +76,20 @@ extension Engine {
     }
     allow(16 << 20)
     return nil
+  }
+
+  private static let mostWaitNanoseconds: UInt64 = 10_000_000_000
+
+  /// A merge has its inputs and its outputs on the disk until it ends, and may have taken the headroom for that.
+  ///
+  /// - Returns: whether one has run since `turn`, so that another look is worth it.
+  private func awaitCompaction(_ turn: UInt32, until deadline: UInt64) -> Bool {
+    let control = store.compaction
+    guard LinuxClock().bootNanoseconds < deadline else { return false }
+    guard turn % 2 == 1 else { return control.turns.load() != turn }
+    // Others may free space, too.
+    EventLoop.blocking { control.turns.wait(while: turn, timeoutNanoseconds: Self.mostWaitNanoseconds / 100) }
+    return true
   }
 
   private func allow(_ sizeBytes: Int) {

@@ -17,6 +17,8 @@ extension TransactionManager {
     case .large(let large): unsafe bytes = unsafe large.bytes
     }
     if engine.takeAllowance(batchSizeBytes: bytes.count), transaction.staged == nil { return }
+    // Tables that were merged since it last read stay on the disk for its sake.
+    transaction.releaseTables()
     let lack = engine.lackOfRoom(batchSizeBytes: bytes.count, staged: transaction.staged?.range) {
       unsafe transaction.isPromised ? .dropping : Self.claim(bytes, isOfSystem: !transaction.options.givesWay)
     }
