@@ -88,12 +88,7 @@ final class BandSearch {
   func finish() throws(SQLError) {
     guard let order = (upper ?? lower)?.order else { return }
     sorted = try RowOrder.sorted(
-      entries, by: [KeyOrder(SortKey(.column(0, .int8))), order], columns: [Column.hash, Column.start]
-    ) { a, b in
-      let difference = Int(entries.value(a, Column.hash).int - entries.value(b, Column.hash).int)
-      return difference != 0
-        ? difference.signum() : order.compare(entries.value(a, Column.start), entries.value(b, Column.start))
-    }
+      entries, by: [KeyOrder(SortKey(.column(0, .int8))), order], columns: [Column.hash, Column.start])
     stage = .made
     guard let lower else { return }
     var leaves = 1

@@ -127,9 +127,7 @@ internal import Values
   private func sort(withinGroups: Bool) throws(SQLError) {
     let keys = (hasGroups ? 0 : 1)..<(withinGroups ? orders.count : 1)
     guard keys.isEmpty || store.count <= 12 else {
-      sorted = try RowOrder.sorted(store, by: Array(orders[keys]), columns: Array(columns[keys])) {
-        compare($0, $1, by: keys)
-      }
+      sorted = try RowOrder.sorted(store, by: Array(orders[keys]), columns: Array(columns[keys]))
       return
     }
     for number in 0..<store.count {
@@ -166,6 +164,7 @@ internal import Values
     var last: Int?
     var meter = StopMeter()
     while position < sorted.count, case let next = Int(sorted[position]), store.value(next, groupColumn).int == group {
+      store.lookAhead(from: position, in: sorted)
       position += 1
       try meter.spend(64)
       if isDistinct, !refusesDuplicates, let last, compare(last, next, by: 1..<orders.count) == 0 { continue }

@@ -2,6 +2,7 @@
 // memory; slots come from the planner and are below the frame's size.
 
 internal import Platform
+internal import Storage
 internal import Syntax
 internal import Values
 
@@ -169,6 +170,21 @@ final class RowStore {
     return longValues[place]
   }
 
+  /// All rows, one after another; until one is added.
+  @unsafe var values: UnsafePointer<Value> { unsafe UnsafePointer(base) }
+
+  /// Sorted rows lie all over: asks the memory for one that is read soon, and for the bytes of one that is read sooner.
+  @inline(__always)
+  func lookAhead(from place: Int, in order: [Int32]) {
+    guard order.count > 4096, place &+ 16 < order.count else { return }
+    let (far, near) = unsafe (base + Int(order[place &+ 16]) &* width, base + Int(order[place &+ 8]) &* width)
+    unsafe prefetch(address: far)
+    unsafe prefetch(address: far + (min(width, 4) &- 1))
+    for column in 0..<min(width, 4) where unsafe near[column].kind == .bytes {
+      return unsafe prefetch(address: near[column].bytes.start)
+    }
+  }
+
   /// Column `column` of row `row`.
   @inline(__always)
   func value(_ row: Int, _ column: Int) -> Value {
@@ -205,61 +221,5 @@ final class RowStore {
   func arguments(_ row: Int, from first: Int, count n: Int) -> Arguments {
     precondition(row < count && first + n <= width)
     return unsafe Arguments(UnsafePointer(base + (row &* width &+ first)), count: n)
-  }
-}
-
-/// How two values of a key compare.
-struct KeyOrder {
-  let order: ValueOrder
-  let descending: Bool
-  let nullsFirst: Bool
-
-  init(_ key: SortKey) {
-    order = ValueOrder(key.expression.type.id)!
-    descending = key.descending
-    nullsFirst = key.nullsFirst
-  }
-
-  /// Negative, zero or positive.
-  @inline(__always)
-  func compare(_ a: Value, _ b: Value) -> Int {
-    if a.isNull || b.isNull {
-      if a.isNull && b.isNull { return 0 }
-      return a.isNull == nullsFirst ? -1 : 1
-    }
-    let result = order.compare(a, b)
-    return descending ? -result : result
-  }
-
-  /// Whether equal prefixes mean equal values, but for the two next to the nulls'.
-  var hasWholePrefix: Bool { order.kind == .int || order.kind == .double || order.kind == .bool }
-
-  /// Eight bytes in the order of the values; equal where they do not decide.
-  @inline(__always)
-  func prefix(_ value: Value) -> UInt64 {
-    if value.isNull { return nullsFirst ? 0 : .max }
-    var word: UInt64
-    switch order.kind {
-    case .int: word = UInt64(bitPattern: value.int) ^ (1 << 63)
-    case .double:
-      let canonical = value.double == 0 ? 0 : (value.double.isNaN ? Double.nan : value.double)
-      let bits = canonical.bitPattern
-      word = bits >> 63 == 1 ? ~bits : bits | (1 << 63)
-    case .bytes:
-      word = 0
-      let bytes = value.bytes
-      if bytes.count >= 8 {
-        word = bytes.load(0, as: UInt64.self).byteSwapped
-      } else {
-        for index in 0..<bytes.count { word |= UInt64(bytes[index]) << UInt64(56 - 8 * index) }
-      }
-    case .bool: word = value.bool ? 2 : 1
-    case .numeric: word = UInt64(bitPattern: Numeric.orderPrefix(value)) ^ (1 << 63)
-    case .interval: word = UInt64(bitPattern: Int64(clamping: Interval(value).comparable)) ^ (1 << 63)
-    default: return 1 << 63
-    }
-    if descending { word = ~word }
-    // 0 and max are the nulls'; values that collide with them are told apart by the full comparison.
-    return min(max(word, 1), .max - 1)
   }
 }

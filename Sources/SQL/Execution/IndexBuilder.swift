@@ -62,7 +62,7 @@ final class IndexBuilder {
   ///
   /// - Parameter duplicate: makes the error for a key that is there already, of the key and the value that were refused.
   func write(_ transaction: Transaction, _ duplicate: (Bytes, Bytes) -> SQLError) throws(SQLError) {
-    let sorted = try RowOrder.sorted(keys: entries.map(key)).map { entries[Int($0)] }
+    let sorted = try RowOrder.sorted(keys: entries.lazy.map(key)).map { entries[Int($0)] }
     var meter = StopMeter()
     for (place, entry) in sorted.enumerated() {
       try meter.spend(64)

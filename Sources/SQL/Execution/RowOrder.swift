@@ -1,139 +1,197 @@
-internal import Encoding
 internal import Platform
 internal import Syntax
 internal import Values
 
-// Rows in the order of some keys.
+// Rows in the order of some keys, with hardly any comparison of rows.
 //
-// A row is sorted as an entry with the first eight bytes of one or two keys, as numbers in the order of the values
-// (`KeyOrder.prefix`). Many entries are put in the order of these numbers byte by byte, from the last (a radix sort): each is
-// looked at once for every byte in which some differ, instead of being compared with others time and again. Then only those
-// whose numbers are equal are compared as the rows that they are.
+// Each row stands for a word: a number in the order of its first key (KeyOrder.swift). Words are distributed by their highest bits
+// that differ, and each bucket likewise (a radix sort). Rows whose words are equal get new ones, and are sorted among themselves:
+//
+//   the word was all of the value          words of the next key
+//   it was seven bytes of a text           words of the bytes behind what those texts have in common
+//   it tells no more (jsonb, arrays, …)    none: the rows are compared
+//
+// Every step leaves equal rows in the order in which they came.
 
-/// The numbers by which rows are sorted.
-struct RowOrder {
+/// One sort. It borrows the rows, and owns its entries.
+@safe struct RowOrder: ~Copyable {
   private struct Entry {
-    var prefix: UInt64
-    var second: UInt64
+    var word: UInt64 = 0
     var row: Int32
-
-    /// Or has the same numbers.
-    func precedes(_ other: Entry) -> Bool { prefix != other.prefix ? prefix < other.prefix : second <= other.second }
+    var rest = KeyOrder.Rest.nothing
   }
-  private var entries: [Entry] = []
-  /// For fewer a comparison is quicker than its preparation.
-  private static let leastCount = 128
+  /// So few words are sorted by insertion.
+  private static let fewCount = 24
+  private static let mostBits = 11
+  /// After so many words rows are compared: that bounds the stack, and the passes over texts that part one by one.
+  private static let mostWords = 24
 
-  /// The rows of `store` in the order of some columns; equal ones stay in the order in which they came.
-  static func sorted(
-    _ store: RowStore, by orders: [KeyOrder], columns: [Int], _ compare: (Int, Int) -> Int
-  ) throws(SQLError) -> [Int32] {
-    // The second key's prefix decides where the first is one value for many rows: most ties need no look at the rows.
-    let hasSecond = orders.count > 1 && orders[0].hasWholePrefix
-    var order = RowOrder()
-    order.entries.reserveCapacity(store.count)
-    for row in 0..<store.count {
-      order.entries.append(
-        Entry(
-          prefix: orders.isEmpty ? 0 : orders[0].prefix(store.value(row, columns[0])),
-          second: hasSecond ? orders[1].prefix(store.value(row, columns[1])) : 0, row: Int32(truncatingIfNeeded: row)))
-    }
-    return try order.rows(isDecided: orders.count <= 2 && orders.allSatisfy(\.hasWholePrefix), compare)
+  private let values: UnsafePointer<Value>
+  private let width: Int
+  private let orders: [KeyOrder]
+  private let columns: [Int]
+  private let entries: UnsafeMutablePointer<Entry>
+  /// Where entries are distributed to, and where each bucket goes on there.
+  private let spare: UnsafeMutablePointer<Entry>
+  private let places: UnsafeMutablePointer<Int32>
+  private var meter = StopMeter()
+
+  /// The rows of `store` in the order of some columns.
+  static func sorted(_ store: RowStore, by orders: [KeyOrder], columns: [Int]) throws(SQLError) -> [Int32] {
+    defer { withExtendedLifetime(store) {} }
+    var order = unsafe RowOrder(store.values, count: store.count, width: store.width, orders, columns)
+    return try order.rows(store.count)
   }
 
   /// The places of keys in their order.
-  static func sorted(keys: [Bytes]) throws(SQLError) -> [Int32] {
-    guard let first = keys.first else { return [] }
-    // What all begin with decides nothing.
-    var common = first.count
-    for key in keys {
-      common = (0..<min(common, key.count)).first { key[$0] != first[$0] } ?? min(common, key.count)
-    }
-    func number(_ key: Bytes, _ start: Int) -> UInt64 {
-      unsafe keyHead(key.buffer, after: start)
-    }
-    var order = RowOrder()
-    order.entries.reserveCapacity(keys.count)
-    for (row, key) in keys.enumerated() {
-      order.entries.append(
-        Entry(prefix: number(key, common), second: number(key, common + 8), row: Int32(truncatingIfNeeded: row)))
-    }
-    let isDecided = keys.allSatisfy { $0.count == keys[0].count && $0.count <= common + 16 }
-    // Through a pointer, or each comparison would count references to the array.
-    return unsafe try keys.withUnsafeBufferPointer { (keys) throws(SQLError) in
-      try order.rows(isDecided: isDecided) { unsafe keys[$0].compare(keys[$1]) }
-    }
+  static func sorted(keys: some Collection<Bytes>) throws(SQLError) -> [Int32] {
+    let values = ValueBuffer(keys.count)
+    defer { withExtendedLifetime(values) {} }
+    for (place, key) in keys.enumerated() { values[place] = Value(key) }
+    var order = unsafe RowOrder(
+      values.pointer, count: values.count, width: 1, [KeyOrder(SortKey(.column(0, .text)))], [0])
+    return try order.rows(values.count)
   }
 
-  /// The rows in order; `compare` decides between those whose numbers are equal, then the number of the row.
-  ///
-  /// - Parameter isDecided: whether rows are equal if their numbers are, but for those next to the nulls'.
-  private mutating func rows(isDecided: Bool, _ compare: (Int, Int) -> Int) throws(SQLError) -> [Int32] {
-    func isBefore(_ a: Entry, _ b: Entry) -> Bool {
-      if a.prefix != b.prefix { return a.prefix < b.prefix }
-      if a.second != b.second, !a.prefix.isNextToNulls { return a.second < b.second }
-      let result = compare(Int(a.row), Int(b.row))
-      return result == 0 ? a.row < b.row : result < 0
-    }
-    if entries.count < RowOrder.leastCount {
-      try entries.sortUnlessStopped(isBefore)
-    } else if entries.indices.dropFirst().allSatisfy({ entries[$0 - 1].precedes(entries[$0]) }) {
-      try sortEqual(isDecided: isDecided, isBefore)
-    } else {
-      var meter = StopMeter()
-      var other = entries
-      try RowOrder.arrange(&entries, &other, &meter) { $0.second }
-      try RowOrder.arrange(&entries, &other, &meter) { $0.prefix }
-      try sortEqual(isDecided: isDecided, isBefore)
-    }
-    return entries.map(\.row)
+  @unsafe private init(_ values: UnsafePointer<Value>, count: Int, width: Int, _ orders: [KeyOrder], _ columns: [Int]) {
+    precondition(orders.count == columns.count && columns.allSatisfy { $0 < width })
+    unsafe self.values = values
+    self.width = width
+    self.orders = orders
+    self.columns = columns
+    let (sizeBytes, buckets) = (2 * count * MemoryLayout<Entry>.stride, min(2 * count, 1 << Self.mostBits))
+    let memory = UnsafeMutableRawPointer.allocate(byteCount: sizeBytes + 4 * buckets, alignment: 16)
+    let first = unsafe memory.bindMemory(to: Entry.self, capacity: 2 * count)
+    unsafe entries = first
+    unsafe spare = first + count
+    unsafe places = (memory + sizeBytes).bindMemory(to: Int32.self, capacity: buckets)
   }
 
-  /// Orders the entries by a number, and leaves those as they are for which it is the same.
+  deinit { unsafe UnsafeMutableRawPointer(entries).deallocate() }
+
+  private mutating func rows(_ count: Int) throws(SQLError) -> [Int32] {
+    for row in 0..<count { unsafe entries[row] = Entry(row: Int32(truncatingIfNeeded: row)) }
+    if count > 1 { try sort(0..<count, key: 0, equalBytes: 0, words: 0) }
+    let entries = unsafe entries
+    return (0..<count).map { unsafe entries[$0].row }
+  }
+
   @inline(__always)
-  private static func arrange(
-    _ entries: inout [Entry], _ other: inout [Entry], _ meter: inout StopMeter, by number: (Entry) -> UInt64
-  ) throws(SQLError) {
-    let first = number(entries[0])
-    var differing: UInt64 = 0
-    for entry in entries { differing |= number(entry) ^ first }
-    var places = [Int](repeating: 0, count: 256)
-    for shift in stride(from: UInt64(0), to: 64, by: 8) where differing >> shift & 0xff != 0 {
-      try meter.spend(entries.count)
-      for index in places.indices { places[index] = 0 }
-      for entry in entries { places[Int(number(entry) >> shift & 0xff)] += 1 }
-      var place = 0
-      for index in places.indices { (places[index], place) = (place, place + places[index]) }
-      for entry in entries {
-        let byte = Int(number(entry) >> shift & 0xff)
-        other[places[byte]] = entry
-        places[byte] += 1
-      }
-      swap(&entries, &other)
-    }
-  }
+  private func value(_ entry: Entry, _ column: Int) -> Value { unsafe values[Int(entry.row) &* width &+ column] }
 
-  /// Compares what lies side by side because its numbers are equal.
-  private mutating func sortEqual(isDecided: Bool, _ isBefore: (Entry, Entry) -> Bool) throws(SQLError) {
-    var start = 0
-    while start < entries.count {
-      let first = entries[start]
-      let isSure = !first.prefix.isNextToNulls
-      var end = start + 1
-      while end < entries.count, entries[end].prefix == first.prefix, !isSure || entries[end].second == first.second {
+  /// Sorts rows that are equal in the keys before `key`, and in some bytes of that.
+  private mutating func sort(_ range: Range<Int>, key: Int, equalBytes: Int, words: Int) throws(SQLError) {
+    guard key < orders.count else { return }
+    guard words < Self.mostWords else { return try compare(range, from: key) }
+    try meter.spend(8 * range.count)
+    let (order, column) = (orders[key], columns[key])
+    let skipped = order.isOfBytes ? try commonBytes(range, order, column, from: equalBytes) : 0
+    for place in range {
+      let entry = unsafe entries[place]
+      let (word, rest) = order.word(value(entry, column), after: skipped)
+      unsafe entries[place] = Entry(word: word, row: entry.row, rest: rest)
+    }
+    try arrange(range)
+    var start = range.lowerBound
+    while start < range.upperBound {
+      var (end, rest) = unsafe (start + 1, entries[start].rest)
+      while end < range.upperBound, unsafe entries[end].word == entries[start].word {
+        if unsafe entries[end].rest == .unknown { rest = .unknown }
         end += 1
       }
-      if end - start > 1, !(isDecided && isSure && !first.second.isNextToNulls) {
-        var equal = Array(entries[start..<end])
-        try equal.sortUnlessStopped(isBefore)
-        entries.replaceSubrange(start..<end, with: equal)
+      if end - start > 1 {
+        switch rest {
+        case .nothing: try sort(start..<end, key: key + 1, equalBytes: 0, words: words + 1)
+        case .bytes: try sort(start..<end, key: key, equalBytes: skipped + KeyOrder.wordBytes, words: words + 1)
+        case .unknown: try compare(start..<end, from: key)
+        }
       }
       start = end
     }
   }
-}
 
-extension UInt64 {
-  /// Whether several values may have this prefix, which is the nearest to that of null.
-  fileprivate var isNextToNulls: Bool { self == 1 || self == .max - 1 }
+  /// How many bytes all values begin with that are not null.
+  private mutating func commonBytes(_ range: Range<Int>, _ order: KeyOrder, _ column: Int, from known: Int)
+    throws(SQLError) -> Int
+  {
+    var common: Bytes?
+    for place in range {
+      guard case let own = unsafe value(entries[place], column), !own.isNull else { continue }
+      let bytes = order.bytes(own)
+      guard let first = common else {
+        common = bytes
+        continue
+      }
+      let most = min(first.count, bytes.count)
+      var count = unsafe first.start == bytes.start ? most : known
+      while count &+ 8 <= most, first.load(count, as: UInt64.self) == bytes.load(count, as: UInt64.self) { count &+= 8 }
+      while count < most, first[count] == bytes[count] { count &+= 1 }
+      guard count > known else { return known }
+      try meter.spend(count / 8)
+      common = first.prefix(count)
+    }
+    return common?.count ?? known
+  }
+
+  // MARK: By words
+
+  private mutating func arrange(_ range: Range<Int>) throws(SQLError) {
+    guard range.count > Self.fewCount else { return insert(range) }
+    try meter.spend(range.count)
+    let (entries, spare, places) = unsafe (entries, spare, places)
+    var (least, greatest, fall): (UInt64, UInt64, UInt64) = (.max, 0, 0)
+    for place in range {
+      let word = unsafe entries[place].word
+      (least, greatest) = (min(least, word), max(greatest, word))
+      fall |= greatest ^ word
+    }
+    guard fall != 0 else { return }
+    // Up to two buckets for each entry.
+    let bits = min(Self.mostBits, Int.bitWidth - range.count.leadingZeroBitCount)
+    let (shift, base) = (UInt64(max(0, UInt64.bitWidth - (greatest - least).leadingZeroBitCount - bits)), least)
+    func bucket(_ word: UInt64) -> Int { Int(truncatingIfNeeded: (word &- base) &>> shift) }
+    unsafe places.initialize(repeating: 0, count: bucket(greatest) + 1)
+    for place in range { unsafe places[bucket(entries[place].word)] &+= 1 }
+    var next: Int32 = 0
+    for number in 0...bucket(greatest) { next &+= unsafe exchange(&places[number], with: next) }
+    for place in range {
+      let own = unsafe places + bucket(entries[place].word)
+      unsafe spare[Int(own.pointee)] = entries[place]
+      unsafe own.pointee &+= 1
+    }
+    unsafe (entries + range.lowerBound).update(from: spare, count: range.count)
+    var start = range.lowerBound
+    while shift > 0, start < range.upperBound {
+      var end = start + 1
+      while end < range.upperBound, unsafe bucket(entries[end].word) == bucket(entries[start].word) { end += 1 }
+      if end - start > 1 { try arrange(start..<end) }
+      start = end
+    }
+  }
+
+  private func insert(_ range: Range<Int>) {
+    for next in range.dropFirst() {
+      let entry = unsafe entries[next]
+      var place = next
+      while place > range.lowerBound, unsafe entries[place &- 1].word > entry.word {
+        unsafe entries[place] = entries[place &- 1]
+        place &-= 1
+      }
+      unsafe entries[place] = entry
+    }
+  }
+
+  // MARK: By values
+
+  private func compare(_ range: Range<Int>, from first: Int) throws(SQLError) {
+    var some = unsafe Array(UnsafeBufferPointer(start: entries + range.lowerBound, count: range.count))
+    try some.sortUnlessStopped { a, b in
+      for key in first..<orders.count {
+        let result = orders[key].compare(value(a, columns[key]), value(b, columns[key]))
+        if result != 0 { return result < 0 }
+      }
+      return a.row < b.row
+    }
+    unsafe (entries + range.lowerBound).update(from: some, count: range.count)
+  }
 }

@@ -54,7 +54,7 @@ struct SortLayout {
 
   /// The rows of `store` in order; equal ones stay in the order in which they came.
   func sorted(_ store: RowStore) throws(SQLError) -> [Int32] {
-    try RowOrder.sorted(store, by: orders, columns: columns) { compare(store, $0, $1) }
+    try RowOrder.sorted(store, by: orders, columns: columns)
   }
 }
 
@@ -159,6 +159,7 @@ final class SortSource: EvaluatingSource {
       if let runs {
         if try runs.next(frame, saved, from: layout.computedCount) { return true }
       } else if position < order.count {
+        store.lookAhead(from: position, in: order)
         store.load(Int(order[position]), frame, saved, from: layout.computedCount)
         position += 1
         return true

@@ -78,8 +78,9 @@ final class SpilledRuns {
     var buffer: [UInt8] = []
     buffer.reserveCapacity(1 << 20)
     var meter = StopMeter()
-    for row in order {
+    for (place, row) in order.enumerated() {
       try meter.spend(64)
+      store.lookAhead(from: place, in: order)
       SpilledRuns.encode(store, Int(row), &buffer)
       if buffer.count >= 1 << 20 {
         try file.append(buffer)
@@ -148,30 +149,43 @@ final class SpilledRuns {
       case .bytes, .bigNumeric: size += 5 + value.bytes.count
       }
     }
-    put(UInt32(truncatingIfNeeded: size - 4), &out)
-    for column in 0..<width {
-      let value = value(column)
-      out.append(value.kind.rawValue)
-      switch value.kind {
-      case .null: break
-      case .bool: put(UInt64(value.bool ? 1 : 0), &out)
-      case .int: put(value.int, &out)
-      case .double: put(value.double.bitPattern, &out)
-      case .numeric:
-        out.append(UInt8(value.numericSpecial?.rawValue ?? 0))
-        put(UInt16(truncatingIfNeeded: value.displayScale), &out)
-        put(value.mantissa, &out)
-      case .bytes, .bigNumeric:
-        put(UInt32(truncatingIfNeeded: value.bytes.count), &out)
-        unsafe out.append(contentsOf: value.bytes.buffer)
-      }
+    out.append(contentsOf: repeatElement(0, count: size))
+    unsafe out.withUnsafeMutableBytes { buffer in
+      var rest = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[start...])
+      unsafe put(UInt32(truncatingIfNeeded: size - 4), &rest)
+      for column in 0..<width { unsafe put(value: value(column), &rest) }
+      assert(rest.count == 0)
     }
-    assert(out.count - start == size)
   }
 
-  @inline(__always)
-  private static func put<T: FixedWidthInteger>(_ value: T, _ out: inout [UInt8]) {
-    unsafe withUnsafeBytes(of: value.littleEndian) { unsafe out.append(contentsOf: $0) }
+  @unsafe @inline(__always)
+  private static func put(value: Value, _ rest: inout UnsafeMutableRawBufferPointer) {
+    unsafe put(value.kind.rawValue, &rest)
+    switch value.kind {
+    case .null: break
+    case .bool: unsafe put(UInt64(value.bool ? 1 : 0), &rest)
+    case .int: unsafe put(value.int, &rest)
+    case .double: unsafe put(value.double.bitPattern, &rest)
+    case .numeric:
+      unsafe put(UInt8(value.numericSpecial?.rawValue ?? 0), &rest)
+      unsafe put(UInt16(truncatingIfNeeded: value.displayScale), &rest)
+      unsafe put(value.mantissa, &rest)
+    case .bytes, .bigNumeric:
+      unsafe put(UInt32(truncatingIfNeeded: value.bytes.count), &rest)
+      unsafe put(bytes: value.bytes.buffer, &rest)
+    }
+  }
+
+  @unsafe @inline(__always)
+  private static func put<T: FixedWidthInteger>(_ value: T, _ rest: inout UnsafeMutableRawBufferPointer) {
+    unsafe withUnsafeBytes(of: value.littleEndian) { unsafe put(bytes: $0, &rest) }
+  }
+
+  @unsafe @inline(__always)
+  private static func put(bytes: UnsafeRawBufferPointer, _ rest: inout UnsafeMutableRawBufferPointer) {
+    precondition(bytes.count <= rest.count)
+    unsafe rest.copyMemory(from: bytes)
+    unsafe rest = UnsafeMutableRawBufferPointer(rebasing: rest[bytes.count...])
   }
 }
 

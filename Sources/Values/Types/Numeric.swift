@@ -339,6 +339,9 @@ package enum Numeric {
     return Int64(clamping: variable.isNegative ? -magnitude : magnitude)
   }
 
+  /// Whether `orderPrefix` leaves out no digit behind the point.
+  package static func hasWholePrefix(_ value: Value) -> Bool { value.isFiniteSmallNumeric && value.displayScale <= 4 }
+
   /// Equal numerics hash alike whatever their scales: trailing zeros are dropped first.
   package static func hash(_ a: Value) -> UInt64 {
     if let special = a.numericSpecial { return UInt64(special.rawValue) &* 0x9e37_79b9_7f4a_7c15 }
