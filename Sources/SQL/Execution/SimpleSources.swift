@@ -69,13 +69,19 @@ func compile(_ expressions: [TypedExpression]) throws(SQLError) -> [CompiledExpr
 final class FilterSource: EvaluatingSource {
   private let input: RowSource
   private let condition: CompiledExpression
+  private let round: Round?
 
-  init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression) throws(SQLError) {
+  /// - Parameter own: all slots that the input writes, where those are known.
+  init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression, over own: [FrameSlot]? = nil)
+    throws(SQLError)
+  {
     self.input = input
-    self.condition = try state.compile(condition: condition)
+    round = own.map { Round(over: SlotSet($0)) }
+    self.condition = try state.compile(condition: condition, round: round)
     super.init(state)
   }
   override func open() throws(SQLError) {
+    round?.begin()
     refresh()
     try input.open()
   }

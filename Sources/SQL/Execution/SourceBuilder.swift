@@ -60,7 +60,8 @@ struct SourceBuilder {
     case .function(let function): return try FunctionSource(state, function, input: nil)
     case .filter(let input, let condition):
       if let sampled = try BlockSampleSource.make(self, input, condition) { return sampled }
-      return try FilterSource(state, try source(of: input), condition)
+      let own: [FrameSlot]? = if case .materialize(_, let slots, _) = input.kind { slots } else { nil }
+      return try FilterSource(state, try source(of: input), condition, over: own)
     case .gate(let input, let condition): return try GateSource(state, try source(of: input), condition)
     case .project(let input, let items): return try ProjectSource(state, try source(of: input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try source(of: input))

@@ -86,9 +86,43 @@ extension Planner {
     return filtered(kept, filters)
   }
 
+  /// A table that is read for each row around it, by no index that they bound: where its own conditions leave few rows, those
+  /// are kept, and only the other conditions are tested each time.
+  func keepingFew(of scan: TableScan, needed: SlotSet, filters: [TypedExpression], otherwise plain: PlanNode)
+    -> PlanNode?
+  {
+    // Partitions would each take the memory that is meant for one table.
+    guard filters.count > 1, !scan.isMember, plain.cost > Cost.leastRows / 2, case .scan(let plan) = plain.kind,
+      case let own = scan.slots,
+      !slots(filters).isSubset(of: own), slots(plan.path.conditions).isSubset(of: own)
+    else { return nil }
+    var (below, above) = ([TypedExpression](), [TypedExpression]())
+    for filter in ordered(filters) {
+      // What may fail passes nothing that stood before it.
+      let mayGoFirst = above.isEmpty || !filter.contains { !$0.isLeakproofStep }
+      if mayGoFirst, slots(filter).isSubset(of: own) { below.append(filter) } else { above.append(filter) }
+    }
+    let saved = needed.union(slots(above)).intersection(own)
+    // Whether a statement is planned for its values depends on the parameters that its scans test.
+    guard !below.isEmpty, !above.contains(where: \.hasParameter), longCost(scan, saved) == 0 else { return nil }
+    var scan = scan
+    scan.enough = nil
+    let few = read(scan, needed: saved, filters: below, wanted: [], limit: nil)
+    guard few.cost <= plain.cost, 4 * few.rows * Cost.pair < plain.cost, fitsMemory(few, saved.sorted()) else {
+      return nil
+    }
+    var kept = filtered(few, of: .scan(scan), having: below, by: above, needed: needed)
+    guard case .filter(let input, _) = kept.kind, case .materialize = input.kind else { return nil }
+    kept.rows = plain.rows
+    return kept
+  }
+
   /// Whether a steady side costs something, and is expected to fit into memory: on disk it would be written each time.
   func isWorthKeeping(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
-    guard side.cost > 2 * Cost.leastRows else { return false }
+    side.cost > 2 * Cost.leastRows && fitsMemory(side, saved)
+  }
+
+  private func fitsMemory(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
     let rowBytes = saved.reduce(Double(16 * (saved.count + 1))) { $0 + mostSizeBytes(of: $1) }
     return side.rows * rowBytes <= Double(min(workMemoryBytes / 2, Self.mostSteadyBytes))
   }

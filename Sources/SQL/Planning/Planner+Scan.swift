@@ -183,20 +183,37 @@ extension Planner {
     let hasBounds = path.hasBounds || index?.predicate != nil
     // A long row takes longer to decode, and in memory it lies far from the next.
     let rowCost = hasLongColumns ? 1 + (known(table)?.sample.abridgedFraction ?? 0) : 1
+    let total = rows(table)
+    // The first rows of each interval are searched for in any case.
+    let searched = Double(NeighbourRows.leastRows * combinations)
+    let hasNeighbours = !path.isIndexOnly && early.isEmpty && total * fraction > searched && followsTable(index, table)
     func cost(_ total: Double, _ fraction: Double) -> Double {
       var matched = total * fraction
       if path.isPoint { matched = 1 }
       var cost =
         hasBounds ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
       cost += matched * (index == nil ? rowCost : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
+      if hasNeighbours { cost -= max(0, matched - searched) * (Cost.fetch - Cost.neighbour * rowCost) }
       cost += matched * Cost.test * Double(tests)
       return cost
     }
     // Paths are compared as if the table had some rows at least: it may grow while the plan is kept, and a serializable
     // transaction that reads all of a small table meets everybody who adds to it.
-    let total = rows(table)
     let usual = total < 100 ? min(fraction, path.equal.isEmpty ? 0.33 : 0.005) : fraction
     return (path, filter, cost(total, fraction), cost(max(total, Cost.leastRows), usual))
+  }
+
+  /// Whether an index names the rows one after another as they lie, as one of the time of insertion does under a serial key.
+  private func followsTable(_ index: IndexDescriptor?, _ table: TableDescriptor) -> Bool {
+    guard takesNeighbours, let index, index.predicate == nil, let own = index.keys[0].column,
+      let key = table.searchablePrimary?.keys[0].column,
+      index.keys.dropFirst().allSatisfy({ $0.column == key }), let known = known(table), !known.isStale
+    else { return false }
+    let trend = known.sample.columns.trend(own - 1, along: key - 1, of: table, known.sample.rows)
+    // Entries of one value lie in the key's order: against the trend they go to and fro.
+    let areTiesReversed = index.keys.count > 1 && index.keys[1].descending
+    let isSameWay = (trend > 0) == (index.keys[0].descending == areTiesReversed)
+    return trend != 0 && (isSameWay || known.distinct(own - 1) ?? 0 > known.rows / 2)
   }
 
   /// The conditions that neither bounds nor the predicate of an index say all of.

@@ -31,6 +31,8 @@ final class Planner {
   /// `enable_memoize`.
   var mayMemoize = true
   var workMemoryBytes = 0
+  /// A serializable transaction searches for each row that an index names, wherever it lies.
+  var takesNeighbours = true
   var rowsRead = RowsRead.all
   var cursorFraction = 1.0
   var pureSubqueries: [Int: Bool] = [:]
@@ -89,6 +91,8 @@ final class Planner {
     static let leastRows = 1000.0
     /// A row that an index names.
     static let fetch = 20.0
+    /// One that lies behind the last: see `NeighbourRows`.
+    static let neighbour = 5.0
     /// Of a column that abridged rows lack.
     static let longByte = 0.01
     static let indexRow = 1.8
@@ -312,7 +316,9 @@ final class Planner {
     case .oneRow: return filtered(PlanNode(.oneRow, rows: 1, cost: 0), filters)
     case .scan(var scan):
       guard let key = scan.keySlot ?? scan.possibleKeySlot, needed.contains(key) || slots(filters).contains(key) else {
-        return read(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+        let plain = read(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+        let isReadToEnd = wanted.isEmpty ? limit == nil : Planner.shared(plain.order, wanted) == 0
+        return (isReadToEnd ? keepingFew(of: scan, needed: needed, filters: filters, otherwise: plain) : nil) ?? plain
       }
       if let named = byIdentities(scan, key: key, needed: needed, filters: filters) { return named }
       // The key is known when the row has passed the scan's own filter.

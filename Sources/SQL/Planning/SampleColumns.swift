@@ -92,6 +92,15 @@ struct SampleColumn {
     return present & SampleRows(first: heads.count) { heads[$0] & mask == head }
   }
 
+  /// 1 where its values rise with those of `key` nearly throughout, -1 where they fall, else 0.
+  fileprivate func trend(along key: SampleColumn) -> Int {
+    let rows = numbers.indices.filter(present.has).sorted { key.numbers[$0] < key.numbers[$1] }
+    guard rows.count >= numbers.count * 9 / 10 else { return 0 }
+    let steps = zip(rows, rows.dropFirst())
+    let (up, down) = (steps.count { numbers[$0] < numbers[$1] }, steps.count { numbers[$0] > numbers[$1] })
+    return max(up, down) > 20 * min(up, down) + 8 ? (up - down).signum() : 0
+  }
+
   /// How many rows have the most frequent value.
   var mostEqual: Int {
     var counts: [Int64: Int] = [:]
@@ -118,6 +127,18 @@ struct SampleCut {
 final class SampleColumns: Sendable {
   private let known = Mutex<[Int: SampleColumn]>([:])
   private let cuts = Mutex<[Int: SampleCut]>([:])
+  private let trends = Mutex<[SIMD2<Int>: Int]>([:])
+
+  /// See `SampleColumn.trend`. Only of integers, dates and times.
+  func trend(_ place: Int, along key: Int, of table: TableDescriptor, _ rows: [[UInt8]]) -> Int {
+    guard let order = ValueOrder(table.columns[place].type.id), order.kind == .int,
+      order == ValueOrder(table.columns[key].type.id)
+    else { return 0 }
+    if let trend = trends.withLock({ $0[SIMD2(place, key)] }) { return trend }
+    let trend = column(place, of: table, order, rows).trend(along: column(key, of: table, order, rows))
+    trends.withLock { $0[SIMD2(place, key)] = trend }
+    return trend
+  }
 
   func cut(_ place: Int, of table: TableDescriptor, _ rows: [[UInt8]]) -> SampleCut {
     if let cut = cuts.withLock({ $0[place] }) { return cut }

@@ -480,6 +480,7 @@ package final class SQLSession {
     }
     planner.mayMemoize = settings.isOn("enable_memoize")
     planner.workMemoryBytes = workMemoryBytes
+    planner.takesNeighbours = transaction?.isolation != .serializable
     planner.rowsRead = rows
     if rows == .byCursor {
       planner.cursorFraction = settings.value("cursor_tuple_fraction").flatMap { Double($0) } ?? 1
