@@ -27,6 +27,10 @@ struct TemporaryObjects {
   /// Every state has its own.
   private(set) var generation: UInt64
   let schemaName: String
+  /// What made this state of an earlier one: mostly the session has seen just that.
+  private var last: (generation: UInt64, edit: CatalogEdit)?
+  /// How many records name each storage: a table shares its own with its primary key.
+  private var users = SharedMap<ObjectID, Int>()
 
   private static let generations = Atomic<UInt64>(0)
 
@@ -52,14 +56,16 @@ struct TemporaryObjects {
   }
 
   /// Where rows, index entries and the states of sequences lie.
-  var storages: Set<ObjectID> {
-    records.values.reduce(into: []) { found, entry in
-      switch entry.record {
-      case .table(let table): found.insert(table.storage)
-      case .index(let index): found.insert(index.storage)
-      case .sequence(let sequence): found.insert(sequence.storage)
-      default: break
-      }
+  var storages: Set<ObjectID> { Set(users.keys) }
+
+  func has(storage: ObjectID) -> Bool { users[storage] != nil }
+
+  private static func storage(_ entry: CatalogRecords.Entry?) -> ObjectID? {
+    switch entry?.record {
+    case .table(let table)?: table.storage
+    case .index(let index)?: index.storage
+    case .sequence(let sequence)?: sequence.storage
+    default: nil
     }
   }
 
@@ -78,35 +84,56 @@ struct TemporaryObjects {
     }
   }
 
-  /// Takes over the changes that concern objects of the session, and returns the others.
-  mutating func apply(_ changes: CatalogChanges) -> CatalogChanges {
-    // Constraints have comments as well.
-    var own = Set(records.keys)
-    let kept = records.values.map(\.record)
-    let known = kept + changes.records.values.compactMap { $0 }
-    for case .table(let table) in known where owns(.table(table)) {
-      own.insert(table.id)
-      own.formUnion(table.checks.map(\.id) + table.foreignKeys.map(\.id))
+  private func constraints(of records: [CatalogRecord]) -> Set<ObjectID> {
+    records.filter(owns).reduce(into: []) { found, record in
+      if case .table(let table) = record { found.formUnion(table.checks.map(\.id) + table.foreignKeys.map(\.id)) }
+      if case .index(let index) = record, let constraint = index.constraint { found.insert(constraint) }
     }
-    for case .index(let index) in kept { if let constraint = index.constraint { own.insert(constraint) } }
-    let (mine, others) = changes.divided(records: owns, objects: own.contains)
-    guard !mine.isEmpty else { return others }
-    let edit = CatalogEdit(mine, over: access)
-    for (id, entry) in edit.entries { records[id] = entry }
+  }
+
+  /// Takes over the changes that concern objects of the session.
+  ///
+  /// - Returns: the others, and the storages that came or went.
+  mutating func apply(_ changes: CatalogChanges) -> (others: CatalogChanges, storages: Set<ObjectID>) {
+    // Constraints have comments as well. Mostly they are those of the records that change.
+    let near = constraints(of: changes.removed + changes.records.values.compactMap(\.self))
+    var all: Set<ObjectID>?
+    let (mine, others) = changes.divided(records: owns) { id in
+      if records[id] != nil || near.contains(id) { return true }
+      all = all ?? constraints(of: records.values.map(\.record))
+      return all?.contains(id) == true
+    }
+    guard !mine.isEmpty else { return (others, []) }
+    let (edit, before) = (CatalogEdit(mine, over: access), users)
+    var named: Set<ObjectID> = []
+    for (id, entry) in edit.entries {
+      for case (let storage?, let more) in [(Self.storage(entry), 1), (Self.storage(records[id]), -1)] {
+        let count = (users[storage] ?? 0) + more
+        users[storage] = count == 0 ? nil : count
+        named.insert(storage)
+      }
+      records[id] = entry
+      if entry == nil { onCommit[id] = nil }
+    }
     for (key, text) in edit.comments { comments[key] = text }
     for (key, list) in edit.access { access[key] = list }
-    onCommit = onCommit.filter { records[$0.key] != nil }
+    last = (generation, edit)
     generation = Self.generations.add(1, ordering: .relaxed).newValue
-    return others
+    return (others, named.filter { has(storage: $0) != (before[$0] != nil) })
   }
 
   /// The catalog with these objects, made of the one that the session saw before.
   func over(_ shared: CatalogSnapshot, after seen: SeenCatalog?) -> CatalogSnapshot {
     var edit = CatalogEdit(from: seen?.shared ?? shared, to: shared)
-    for id in seen?.objects.records.keys ?? [] { edit.entries[id] = .some(nil) }
-    for (id, entry) in records { edit.entries[id] = entry }
-    edit.change(seen?.objects.comments ?? CatalogSnapshot.Comments(), to: comments)
-    edit.change(seen?.objects.access ?? AccessLists(), to: access)
+    if let last, last.generation == seen?.objects.generation {
+      edit.add(last.edit)
+    } else if generation != seen?.objects.generation {
+      let old = seen?.objects.records ?? SharedMap()
+      for (id, _) in old where records[id] == nil { edit.entries[id] = .some(nil) }
+      for (id, entry) in records where old[id] !== entry { edit.entries[id] = entry }
+      edit.change(seen?.objects.comments ?? CatalogSnapshot.Comments(), to: comments)
+      edit.change(seen?.objects.access ?? AccessLists(), to: access)
+    }
     return CatalogSnapshot(version: shared.version, edit, of: seen?.all ?? shared)
   }
 }
@@ -163,24 +190,22 @@ extension SQLSession {
   /// Takes the changes of the session's own objects; returns those of the database's.
   func applyTemporary(_ changes: CatalogChanges, _ transaction: Transaction) throws(SQLError) -> CatalogChanges {
     guard var objects = temporary else { return changes }
-    let before = objects.storages
-    let others = objects.apply(changes)
-    let after = objects.storages
-    for storage in after.subtracting(before) {
+    let (others, storages) = objects.apply(changes)
+    for storage in storages where objects.has(storage: storage) {
       database.temporaryStorages.withLock { _ = $0.insert(storage) }
       try sqlErrors { () throws(TransactionError) in try transaction.put(KeySpace.temporary(storage), [1]) }
     }
-    for storage in before.subtracting(after) {
+    for storage in storages where !objects.has(storage: storage) {
       try sqlErrors { () throws(TransactionError) in try transaction.delete(KeySpace.temporary(storage)) }
     }
-    touchedStorages.formUnion(after.symmetricDifference(before))
+    touchedStorages.formUnion(storages)
     temporary = objects
     return others
   }
 
   /// The transaction is over: what is not the session's now is nobody's.
   func forgetTouchedStorages() {
-    let gone = touchedStorages.subtracting(temporary?.storages ?? [])
+    let gone = touchedStorages.filter { temporary?.has(storage: $0) != true }
     touchedStorages = []
     database.temporaryStorages.withLock { $0.subtract(gone) }
   }

@@ -18,6 +18,19 @@ import Transactions
     return count
   }
 
+  @Test(arguments: [
+    "TYPE pg_temp.x AS ENUM ('a')", "TYPE pg_temp.x AS (a int)", "TYPE pg_temp.x AS RANGE (subtype = int)",
+    "DOMAIN pg_temp.x int",
+    "EXTENSION hstore SCHEMA pg_temp",
+  ])
+  func whatWouldOutlastTheSessionIsRefused(_ definition: String) throws {
+    let session = try TestSQL().session()
+    for before in ["SELECT", "CREATE TEMP TABLE t ()"] {
+      _ = session.lines(before)
+      #expect(session.lines("CREATE " + definition).first?.hasPrefix("ERROR 0A000: temporary") == true)
+    }
+  }
+
   @Test func noOtherSessionSeesThem() throws {
     let test = try TestSQL()
     let (one, other) = (test.session(), test.session())

@@ -5,7 +5,8 @@ internal import Values
 extension DefinitionRunner {
   func createExtension(_ name: Syntax.Name, _ schemaName: Syntax.Name?) throws(SQLError) -> String {
     let parts = (schemaName.map { [$0.text] } ?? []) + [name.text]
-    let schema = try schema(for: Syntax.QualifiedName(parts, position: schemaName?.position ?? name.position))
+    let schema = try lastingSchema(
+      for: Syntax.QualifiedName(parts, position: schemaName?.position ?? name.position), kinds: "extensions")
     guard let known = Extension.named(name.text) else {
       throw SQLError(
         .featureNotSupported, "extension \"\(name.text)\" is not available",

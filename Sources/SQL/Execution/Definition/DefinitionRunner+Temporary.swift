@@ -5,8 +5,7 @@ internal import Values
 extension DefinitionRunner {
   /// The schema for something new: the session's own where it is to be temporary.
   func schema(for name: Syntax.QualifiedName, _ persistence: Syntax.Persistence) throws(SQLError) -> SchemaDescriptor {
-    let own = session.temporary?.schemaName
-    let namesOwn = name.schema.map { $0 == "pg_temp" || $0 == own } ?? false
+    let namesOwn = namesOwnSchema(name)
     guard persistence == .temporary || namesOwn else { return try schema(for: name) }
     guard name.schema == nil || namesOwn else {
       throw SQLError(
@@ -14,6 +13,19 @@ extension DefinitionRunner {
         position: place(name.position))
     }
     return try session.temporarySchema()
+  }
+
+  /// The schema for something of a kind that no session has for itself: it would outlast its schema.
+  func lastingSchema(for name: Syntax.QualifiedName, kinds: String) throws(SQLError) -> SchemaDescriptor {
+    guard namesOwnSchema(name) else { return try schema(for: name) }
+    throw SQLError(
+      .featureNotSupported, "temporary \(kinds) are not supported",
+      hint: "Create it in another schema, and drop it afterwards.",
+      position: place(name.position))
+  }
+
+  private func namesOwnSchema(_ name: Syntax.QualifiedName) -> Bool {
+    name.schema.map { $0 == "pg_temp" || $0 == session.temporary?.schemaName } ?? false
   }
 
   func noteOnCommit(_ action: Syntax.CreateTable.OnCommit?, _ table: ObjectID) {

@@ -4,7 +4,7 @@ internal import Values
 /// CREATE, ALTER and DROP of types.
 extension DefinitionRunner {
   func createType(_ create: Syntax.CreateType) throws(SQLError) -> String {
-    let schema = try schema(for: create.name)
+    let schema = try lastingSchema(for: create.name, kinds: "types")
     try requireFreeType(create.name.name, schema)
     var tag = "CREATE TYPE"
     switch create.definition {
