@@ -92,18 +92,16 @@ extension Binder {
     func bound(_ syntax: Syntax.Expression) throws(SQLError) -> TypedExpression {
       try resolver.coerce(try bind(syntax, part.scope, part.clause), to: .int4, .assignment)
     }
-    if let slice = subscripts.first(where: \.isSlice) {
-      guard subscripts.count == 1, rest.isEmpty else {
-        throw SQLError(
-          .featureNotSupported, "assignment to slices of multidimensional arrays is not supported",
-          position: part.position)
-      }
+    if subscripts.contains(where: \.isSlice) {
       let function = ArrayAssignment.slice(
-        type.id, element, hasLower: slice.lower != nil, hasUpper: slice.upper != nil)
+        type.id, element, subscripts.map { ($0.lower != nil || !$0.isSlice, $0.upper != nil) })
       var arguments = [base]
-      if let lower = slice.lower { arguments.append(try bound(lower)) }
-      if let upper = slice.upper { arguments.append(try bound(upper)) }
-      arguments.append(try resolver.assign(value, to: type.base, column: part.column))
+      for item in subscripts {
+        // Beside a slice, `[2]` is `[1:2]`.
+        if !item.isSlice { arguments.append(.constant(.int(1), .int4)) }
+        for case let given? in [item.lower, item.upper] { arguments.append(try bound(given)) }
+      }
+      arguments.append(try put(value, rest, base, type.base, part))
       return TypedExpression(.call(function, arguments), type.base, at: part.position)
     }
     var indexes: [TypedExpression] = []

@@ -62,6 +62,10 @@ extension Activation {
       changed = try member(subscripts, value, type, old, isJSON: wanted.id == .jsonb)
     case .element(let subscripts):
       changed = try element(subscripts, value, type, parts.dropFirst(), old, wanted, target)
+    case .slice(let bounds, let given):
+      let (element, places) = (try element(of: wanted), try places(bounds))
+      let new = try put(value, type, at: parts.dropFirst(), in: old, wanted.base, target)
+      changed = try ArrayAssignment.putting(new, within: places, given, in: old, of: element, evaluator.arena)
     }
     return wanted.domain == 0 ? changed : try convert(changed, wanted.base, wanted)
   }
@@ -111,14 +115,19 @@ extension Activation {
     return unsafe try function.body(arguments.arguments, &evaluator.context)
   }
 
-  private func element(
-    _ subscripts: [Piece], _ value: Value, _ type: SQLType, _ rest: ArraySlice<Step.Target.Part>, _ old: Value,
-    _ wanted: SQLType, _ target: Step.Target
-  ) throws(SQLError) -> Value {
+  private func element(of wanted: SQLType) throws(SQLError) -> TypeID {
     guard let element = wanted.element, wanted.isArray else {
       throw SQLError(
         .datatypeMismatch, "cannot subscript type \(wanted.description) because it does not support subscripting")
     }
+    return element
+  }
+
+  private func element(
+    _ subscripts: [Piece], _ value: Value, _ type: SQLType, _ rest: ArraySlice<Step.Target.Part>, _ old: Value,
+    _ wanted: SQLType, _ target: Step.Target
+  ) throws(SQLError) -> Value {
+    let element = try element(of: wanted)
     let places = try places(subscripts)
     let present = try ArrayFunctions.element(of: old, at: places)
     let new = try put(value, type, at: rest, in: present, SQLType(element, modifier: wanted.modifier), target)

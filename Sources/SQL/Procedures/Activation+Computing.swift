@@ -200,6 +200,7 @@ private struct ComputationMaker {
       }
       try add(otherwise)
       compiler.land(done)
+    case .choose(let operand, let branches, let otherwise): try choose(operand, branches, otherwise)
     case .forever(let label, let body): try loop(label, while: nil, body)
     case .whilst(let label, let condition, let body): try loop(label, while: condition, body)
     case .numbers(let label, let slot, let from, let to, let by, let isReversed, let body):
@@ -217,6 +218,44 @@ private struct ComputationMaker {
     case .giveRecord(let record) where activation.program.trigger != nil: end(.record(record))
     default: end(.step(step))
     }
+  }
+
+  private mutating func choose(
+    _ operand: Step.Operand?, _ branches: [(tests: [Piece], steps: Steps)], _ otherwise: Steps?
+  )
+    throws
+  {
+    let number = steps.count
+    var moved: (field: Int, to: Int)?
+    if let operand {
+      let value = try value(operand.value, nil)
+      guard !value.type.id.isRecord else { throw NotComputed() }
+      try compiler.store(value, in: operand.slot)
+      moved = (try activation.setShape(operand.record, ["value"], [value.type]).base, operand.slot)
+    }
+    var done: [Int] = []
+    for branch in branches {
+      compiler.begin(step: number)
+      let tests = try branch.tests.map { try condition($0) }
+      let test = (tests.count == 1 ? tests[0] : TypedExpression(.or(tests), .bool)).rewritten { part in
+        guard let moved, case .parameter(moved.field + 1) = part.node else { return part }
+        return TypedExpression(.parameter(moved.to + 1), part.type)
+      }
+      let others = try compiler.unless(test)
+      try add(branch.steps)
+      done.append(compiler.jump())
+      compiler.land(others)
+    }
+    if let otherwise {
+      try add(otherwise)
+    } else {
+      compiler.begin(step: number)
+      let failure = ScalarFunction("case_not_found", [], returns: .void, .volatile) { (_, _) throws(SQLError) in
+        throw Step.Operand.notFound
+      }
+      try compiler.perform(TypedExpression(.call(failure, []), .void))
+    }
+    compiler.land(done)
   }
 
   private mutating func end(_ end: Computation.End) {
@@ -242,6 +281,7 @@ private struct ComputationMaker {
       guard let array else { throw NotComputed() }
       let new = try value(piece, SQLType(array.element, modifier: type.modifier))
       try compiler.perform(array.assignment(of: new, at: places.map { try value($0, .int4) }))
+    case .slice?: throw NotComputed()
     case .field(let name)?:
       guard type.domain == 0, let attributes = TypeScope.attributes(type.id),
         let place = attributes.firstIndex(where: { $0.name == name })
@@ -330,8 +370,8 @@ private struct ComputationMaker {
   private mutating func condition(_ piece: Piece) throws -> TypedExpression { try value(piece, .bool) }
 
   /// The value of a piece, which needs no conversion to `type`.
-  private mutating func value(_ piece: Piece, _ type: SQLType) throws -> TypedExpression {
-    guard let value = try activation.expression(piece, as: type), value.type.isPlain(type) else {
+  private mutating func value(_ piece: Piece, _ type: SQLType?) throws -> TypedExpression {
+    guard let value = try activation.expression(piece, as: type), value.type.isPlain(type ?? value.type) else {
       throw NotComputed()
     }
     // What changes the meaning of names is done where that is looked at before the next step.

@@ -116,7 +116,7 @@ extension Activation {
 
   /// The expression over the slots that the piece is, as assignment makes a value of `type` of it; nil if it has to run as a
   /// statement.
-  func expression(_ piece: Piece, as type: SQLType) throws(SQLError) -> TypedExpression? {
+  func expression(_ piece: Piece, as type: SQLType?) throws(SQLError) -> TypedExpression? {
     guard case .expression(let tree) = piece.fragment.content else { return nil }
     let binder = try session.makeBinder(parameterTypes: program.slotTypes)
     return try bind(tree, names(piece), binder).map { (bound) throws(SQLError) in try settled(bound, type, binder) }

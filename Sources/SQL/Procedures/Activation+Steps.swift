@@ -160,20 +160,17 @@ extension Activation {
   }
 
   private func choose(
-    _ operand: (slot: Int, value: Piece)?, _ branches: [(tests: [Piece], steps: Steps)], _ otherwise: Steps?
+    _ operand: Step.Operand?, _ branches: [(tests: [Piece], steps: Steps)], _ otherwise: Steps?
   ) throws(SQLError) -> Flow {
     if let operand {
       let (value, type) = try value(operand.value)
-      let shape = try setShape(operand.slot, ["value"], [type])
+      let shape = try setShape(operand.record, ["value"], [type])
       store(shape.base, value)
     }
     for branch in branches {
       for test in branch.tests where try holds(test) { return try run(branch.steps) }
     }
-    guard let otherwise else {
-      throw SQLError(
-        SQLState(rawValue: "20000"), "case not found", hint: "CASE statement is missing ELSE part.")
-    }
+    guard let otherwise else { throw Step.Operand.notFound }
     return try run(otherwise)
   }
 

@@ -205,6 +205,7 @@ final class Activation {
     if case .element(let subscripts) = part, let array = target.array(slot, wanted) {
       return try put(value, type, at: subscripts, in: array, wanted, target)
     }
+    try closeArray(slot)
     store(slot, try put(value, type, at: target.parts[...], in: values[slot], wanted, target))
   }
 

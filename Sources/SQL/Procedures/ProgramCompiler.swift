@@ -48,6 +48,10 @@ struct ProgramCompiler {
         switch part {
         case .field(let name): .field(name)
         case .element(let subscripts): .element(pieces(subscripts))
+        case .slice(let bounds):
+          .slice(
+            pieces(bounds.flatMap { [$0.lower, $0.upper] }.compactMap(\.self)),
+            given: bounds.map { ($0.lower != nil, $0.upper != nil) })
         }
       })
   }
@@ -388,13 +392,13 @@ struct ProgramCompiler {
     _ otherwise: [Syntax.Action]?
   ) throws(SQLError) -> Step.Kind {
     // The operand is computed once, into a variable that the tests compare with.
-    var subject: (slot: Int, value: Piece)?
+    var subject: Step.Operand?
     let outer = level
     if let operand {
-      let slot = program.newRecord("case", columns: nil)
-      subject = (slot, piece(operand))
+      let record = program.newRecord("case", columns: nil)
+      subject = Step.Operand(value: piece(operand), record: record, slot: program.newSlot(.text))
       level = NameLevel(outer, label: nil)
-      level.add(Variable("__case__", .record, .record(slot)))
+      level.add(Variable("__case__", .record, .record(record)))
     }
     var compiled: [(tests: [Piece], steps: Steps)] = []
     for branch in branches {

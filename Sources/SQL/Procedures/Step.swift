@@ -32,7 +32,7 @@ final class Step {
     case nothing
     case assign(Target, Piece)
     case branch([(condition: Piece, steps: Steps)], otherwise: Steps)
-    case choose(operand: (slot: Int, value: Piece)?, [(tests: [Piece], steps: Steps)], otherwise: Steps?)
+    case choose(operand: Operand?, [(tests: [Piece], steps: Steps)], otherwise: Steps?)
     case forever(label: String?, Steps)
     case whilst(label: String?, Piece, Steps)
     case numbers(label: String?, slot: Int, from: Piece, to: Piece, by: Piece?, isReversed: Bool, Steps)
@@ -102,6 +102,8 @@ final class Step {
     enum Part {
       case field(String)
       case element([Piece])
+      /// The bounds that are given, and which those are in each dimension.
+      case slice([Piece], given: [(lower: Bool, upper: Bool)])
     }
     let place: Place
     var parts: [Part] = []
@@ -118,6 +120,18 @@ final class Step {
     func array(_ slot: Int, _ type: SQLType) -> ArrayVariable? {
       let isVariable = if case .variable = place { true } else { false }
       return ArrayVariable(slot: slot, type, mayOpen: isVariable)
+    }
+  }
+
+  /// What a CASE compares. Its tests know it as the field of a record, which takes any type.
+  struct Operand {
+    let value: Piece
+    let record: Int
+    /// Where a `Computation` has it instead: a call that is under way may lack the slots that the record got later.
+    let slot: Int
+
+    static var notFound: SQLError {
+      SQLError(SQLState(rawValue: "20000"), "case not found", hint: "CASE statement is missing ELSE part.")
     }
   }
 

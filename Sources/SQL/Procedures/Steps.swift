@@ -1,7 +1,7 @@
 internal import Syntax
 internal import Values
 
-// Steps one after the other. What only computes (assignments, IF, plain blocks, loops over neither rows nor arrays) is made into
+// Steps one after the other. What only computes (assignments, IF, CASE, plain blocks, loops over neither rows nor arrays) is made into
 // one program of instructions when it is first reached: see `ComputationCompiler`. The rest is run step by step.
 
 final class Steps {
@@ -60,6 +60,8 @@ extension Step {
     case .assign(let target, _): target.mayCompute
     case .branch(let branches, let otherwise):
       branches.allSatisfy { $0.steps.mayCompute } && otherwise.mayCompute
+    case .choose(_, let branches, let otherwise):
+      branches.allSatisfy { $0.steps.mayCompute } && otherwise?.mayCompute ?? true
     case .forever(_, let steps), .whilst(_, _, let steps), .numbers(_, _, _, _, _, _, let steps): steps.mayCompute
     default: isEnd
     }
@@ -80,6 +82,15 @@ extension Step {
         branch.steps.collectRecords(&records)
       }
       otherwise.collectRecords(&records)
+    case .choose(let operand, let branches, let otherwise):
+      add(operand?.value)
+      for branch in branches {
+        for test in branch.tests { add(test) }
+        branch.steps.collectRecords(&records)
+      }
+      otherwise?.collectRecords(&records)
+      // Its shape follows from those of the others, and a program does not set it.
+      if let operand { records.remove(operand.record) }
     case .block(let block):
       block.initial.collectRecords(&records)
       block.steps.collectRecords(&records)

@@ -27,6 +27,7 @@ extension Syntax {
       case field(String)
       /// One subscript for each dimension.
       case element([Fragment])
+      case slice([(lower: Fragment?, upper: Fragment?)])
     }
     package var path: [String]
     /// What follows the first subscript, that included.

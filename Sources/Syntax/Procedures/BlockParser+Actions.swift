@@ -123,19 +123,28 @@ extension BlockParser {
     guard probe.kind == .colonEquals || probe.kind == .equals else { return nil }
     var target = Syntax.AssignmentTarget(path: try path())
     while token.kind == .leftBracket || token.kind == .dot {
-      if take(.dot) {
-        target.parts.append(.field(try name()))
-        continue
-      }
-      var subscripts: [Fragment] = []
-      while take(.leftBracket) {
-        subscripts.append(try expression { $0.token.kind == .rightBracket })
-        try expect(.rightBracket)
-      }
-      target.parts.append(.element(subscripts))
+      target.parts.append(take(.dot) ? .field(try name()) : try parseSubscripts())
     }
     advance()
     return target
+  }
+
+  private mutating func parseSubscripts() throws(SyntaxError) -> Syntax.AssignmentTarget.Part {
+    var bounds: [(lower: Fragment?, upper: Fragment?)] = []
+    var isSlice = false
+    while take(.leftBracket) {
+      let first =
+        token.kind == .colon ? nil : try expression { $0.token.kind == .rightBracket || $0.token.kind == .colon }
+      if take(.colon) {
+        isSlice = true
+        bounds.append((first, token.kind == .rightBracket ? nil : try expression { $0.token.kind == .rightBracket }))
+      } else {
+        // Beside a slice, `[2]` is `[1:2]`.
+        bounds.append((Fragment(content: .expression(Syntax.Expression(.number("1"))), text: "1", words: []), first))
+      }
+      try expect(.rightBracket)
+    }
+    return isSlice ? .slice(bounds) : .element(bounds.compactMap(\.upper))
   }
 
   // MARK: Conditions

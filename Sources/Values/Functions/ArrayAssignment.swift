@@ -36,7 +36,7 @@ package enum ArrayAssignment {
       return try ArrayBuilder.make([value], element: element, dimensions: dimensions, arena)
     }
     guard view.dimensions == subscripts.count else {
-      throw SQLError(SQLState(rawValue: "2202E"), "wrong number of array subscripts")
+      throw subscriptError("wrong number of array subscripts")
     }
     var (values, dimensions) = (try view.values, view.shape)
     if view.dimensions == 1 {
@@ -50,37 +50,69 @@ package enum ArrayAssignment {
     return try ArrayBuilder.make(values, element: element, dimensions: dimensions, arena)
   }
 
-  /// A function of the array, the bounds and an array of new elements: one dimension.
-  package static func slice(_ array: TypeID, _ element: TypeID, hasLower: Bool, hasUpper: Bool) -> ScalarFunction {
-    let bounds = Array(repeating: TypeID.int4, count: (hasLower ? 1 : 0) + (hasUpper ? 1 : 0))
-    return ScalarFunction("array_set_slice", [array] + bounds + [array], returns: array, strict: false) {
+  /// A function of the array, those of its bounds that are given, and an array of new elements.
+  package static func slice(_ array: TypeID, _ element: TypeID, _ given: [(lower: Bool, upper: Bool)]) -> ScalarFunction
+  {
+    let types =
+      [array] + Array(repeating: TypeID.int4, count: given.count(where: \.lower) + given.count(where: \.upper))
+    return ScalarFunction("array_set_slice", types + [array], returns: array, strict: false) {
       (a, c) throws(SQLError) in
-      for index in 1..<a.count - 1 where a[index].isNull { throw nullSubscript() }
-      // A null source changes nothing.
-      guard !a[a.count - 1].isNull else { return a[0] }
-      let source = try ArrayView(a[a.count - 1].bytes)
-      let view = a[0].isNull ? nil : try ArrayView(a[0].bytes)
-      guard source.dimensions <= 1, view.map({ $0.dimensions <= 1 }) ?? true else {
-        throw SQLError(.featureNotSupported, "assignment to slices of multidimensional arrays is not supported")
+      try putting(a[a.count - 1], within: a[1..<a.count - 1], given, in: a[0], of: element, c.arena)
+    }
+  }
+
+  package static func putting(
+    _ new: Value, within numbers: Arguments, _ given: [(lower: Bool, upper: Bool)], in array: Value, of element: TypeID,
+    _ arena: Arena
+  ) throws(SQLError) -> Value {
+    for index in 0..<numbers.count where numbers[index].isNull { throw nullSubscript() }
+    guard !new.isNull else { return array }
+    let source = try ArrayView(new.bytes)
+    let view = array.isNull ? nil : try ArrayView(array.bytes)
+    var (values, dimensions) = (try view?.values ?? [], view?.shape ?? [])
+    let ranges = try ranges(numbers, given, of: dimensions)
+    let count = ranges.reduce(1) { min($0 * $1.count, source.count + 1) }
+    guard count <= source.count else { throw subscriptError("source array too small") }
+    if dimensions.isEmpty {
+      let shape = ranges.map { (length: $0.count, lowerBound: $0.lowerBound) }
+      return try ArrayView.joined([(source, 0..<count)], element: element, dimensions: shape, arena)
+    }
+    if dimensions.count == 1 { try extend(&values, &dimensions, ranges[0]) }
+    for index in 0..<count {
+      var (rest, offset, stride) = (index, 0, 1)
+      for d in ranges.indices.reversed() {
+        offset += (ranges[d].lowerBound - dimensions[d].lowerBound + rest % ranges[d].count) * stride
+        (rest, stride) = (rest / ranges[d].count, stride * dimensions[d].length)
       }
-      var values = try view?.values ?? []
-      var dimensions = [(length: values.count, lowerBound: view.map { $0.dimensions == 0 ? 1 : $0.lowerBound(0) } ?? 1)]
-      guard !values.isEmpty || (hasLower && hasUpper) else {
-        throw SQLError(
-          SQLState(rawValue: "2202E"), "array slice subscript must provide both boundaries",
-          detail: "When assigning to a slice of an empty array value, slice boundaries must be fully specified.")
-      }
-      let low = hasLower ? Int(a[1].int) : dimensions[0].lowerBound
-      let high = hasUpper ? Int(a[hasLower ? 2 : 1].int) : dimensions[0].lowerBound + values.count - 1
-      guard low <= high else { throw outOfRange() }
-      guard source.count >= high - low + 1 else {
-        throw SQLError(SQLState(rawValue: "2202E"), "source array too small")
-      }
-      if values.isEmpty { dimensions = [(length: 0, lowerBound: low)] }
-      try extend(&values, &dimensions, low...high)
-      let new = try source.values
-      for place in low...high { values[place - dimensions[0].lowerBound] = new[place - low] }
-      return try ArrayBuilder.make(values, element: element, dimensions: dimensions, c.arena)
+      values[offset] = try source.value(index)
+    }
+    return try ArrayBuilder.make(values, element: element, dimensions: dimensions, arena)
+  }
+
+  /// A slice's subscripts in each dimension. Bounds that are not given are the array's own.
+  private static func ranges(
+    _ numbers: Arguments, _ given: [(lower: Bool, upper: Bool)], of dimensions: [(length: Int, lowerBound: Int)]
+  ) throws(SQLError) -> [ClosedRange<Int>] {
+    guard !dimensions.isEmpty || numbers.count == 2 * given.count else {
+      throw SQLError(
+        SQLState(rawValue: "2202E"), "array slice subscript must provide both boundaries",
+        detail: "When assigning to a slice of an empty array value, slice boundaries must be fully specified.")
+    }
+    guard dimensions.isEmpty || given.count <= dimensions.count else {
+      throw subscriptError("wrong number of array subscripts")
+    }
+    var next = 0
+    func take() -> Int {
+      next += 1
+      return Int(numbers[next - 1].int)
+    }
+    return try (0..<max(given.count, dimensions.count)).map { (d) throws(SQLError) in
+      let (length, first) = dimensions.isEmpty ? (0, 0) : dimensions[d]
+      let low = d < given.count && given[d].lower ? take() : first
+      let high = d < given.count && given[d].upper ? take() : first + length - 1
+      guard low <= high else { throw subscriptError("upper bound cannot be less than lower bound") }
+      guard dimensions.count < 2 || low >= first && high < first + length else { throw outOfRange() }
+      return low...high
     }
   }
 
@@ -103,7 +135,6 @@ package enum ArrayAssignment {
   private static func nullSubscript() -> SQLError {
     SQLError(SQLState(rawValue: "22004"), "array subscript in assignment must not be null")
   }
-  private static func outOfRange() -> SQLError {
-    SQLError(SQLState(rawValue: "2202E"), "array subscript out of range")
-  }
+  private static func outOfRange() -> SQLError { subscriptError("array subscript out of range") }
+  private static func subscriptError(_ message: String) -> SQLError { SQLError(SQLState(rawValue: "2202E"), message) }
 }

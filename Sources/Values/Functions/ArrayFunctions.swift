@@ -8,12 +8,9 @@ package enum ArrayFunctions {
     _ items: Arguments, _ itemType: SQLType, _ type: SQLType, _ arena: Arena
   ) throws(SQLError) -> Value {
     guard let element = type.element else { throw ArrayView.damaged() }
+    guard itemType.isArray, items.count > 0 else { return try ArrayBuilder.make(of: items, element: element, arena) }
     var values: [Value] = []
-    guard itemType.isArray, items.count > 0 else {
-      values.reserveCapacity(items.count)
-      for index in 0..<items.count { values.append(items[index]) }
-      return try ArrayBuilder.make(values, element: element, arena)
-    }
+    values.reserveCapacity(items.count)
     for index in 0..<items.count {
       values.append(items[index].isNull ? try ArrayBuilder.make([], element: element, arena) : items[index])
     }
@@ -55,8 +52,8 @@ package enum ArrayFunctions {
     guard let inner = parts.first?.array, inner.count > 0 else {
       return try ArrayBuilder.make([], element: element, arena)
     }
-    let dimensions = (-1..<inner.dimensions).map {
-      $0 < 0 ? (arrays.count, 1) : (inner.length($0), inner.lowerBound($0))
+    let dimensions = (-1..<inner.dimensions).lazy.map { [count = arrays.count] in
+      $0 < 0 ? (length: count, lowerBound: 1) : (length: inner.length($0), lowerBound: inner.lowerBound($0))
     }
     return try ArrayView.joined(parts, element: element, dimensions: dimensions, arena)
   }
@@ -93,12 +90,14 @@ package enum ArrayFunctions {
         }
       }
       guard low <= high else { return try empty() }
-      ranges.append(low - view.lowerBound(d)..<high - view.lowerBound(d) + 1)
+      let range = low - view.lowerBound(d)..<high - view.lowerBound(d) + 1
+      guard view.dimensions > 1 else {
+        return try ArrayView.joined(
+          CollectionOfOne((view, range)), element: view.element, dimensions: ArrayBuilder.line(range.count), arena)
+      }
+      ranges.append(range)
     }
     let dimensions = ranges.map { (length: $0.count, lowerBound: 1) }
-    if view.dimensions == 1 {
-      return try ArrayView.joined([(view, ranges[0])], element: view.element, dimensions: dimensions, arena)
-    }
     var values: [Value] = []
     func collect(_ d: Int, _ offset: Int) throws(SQLError) {
       for at in ranges[d] {

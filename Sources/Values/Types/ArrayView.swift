@@ -108,7 +108,8 @@ package struct ArrayView {
 
   /// Stretches of arrays' elements as one array. Without nulls they are copied as they lie.
   static func joined(
-    _ parts: [(array: ArrayView, elements: Range<Int>)], element: TypeID, dimensions: [(length: Int, lowerBound: Int)],
+    _ parts: some Collection<(array: ArrayView, elements: Range<Int>)>, element: TypeID,
+    dimensions: some Collection<(length: Int, lowerBound: Int)>,
     _ arena: Arena
   ) throws(SQLError) -> Value {
     let count = parts.reduce(0) { $0 + $1.elements.count }
@@ -118,7 +119,7 @@ package struct ArrayView {
       var values: [Value] = []
       values.reserveCapacity(count)
       for (array, elements) in parts { for index in elements { values.append(try array.value(index)) } }
-      return try ArrayBuilder.make(values, element: element, dimensions: dimensions, arena)
+      return try ArrayBuilder.make(values, element: element, dimensions: Array(dimensions), arena)
     }
     var dataSize = 0
     for (array, elements) in parts { dataSize += try array.data(elements).count }
@@ -233,12 +234,28 @@ package enum ArrayBuilder {
 
   /// A one-dimensional array with lower bound 1; empty for no elements.
   package static func make(_ values: [Value], element: TypeID, _ arena: Arena) throws(SQLError) -> Value {
-    try make(values, element: element, dimensions: values.isEmpty ? [] : [(values.count, 1)], arena)
+    try write(values, element, line(values.count), arena)
+  }
+
+  static func make(of items: Arguments, element: TypeID, _ arena: Arena) throws(SQLError) -> Value {
+    try write((0..<items.count).lazy.map { items[$0] }, element, line(items.count), arena)
+  }
+
+  /// Their dimensions. Most arrays are short, and a list of its own would take as long as the elements.
+  static func line(_ count: Int) -> Repeated<(length: Int, lowerBound: Int)> {
+    repeatElement((count, 1), count: min(count, 1))
   }
 
   /// An array of any dimensions: the product of the lengths is the number of values.
   package static func make(
     _ values: [Value], element: TypeID, dimensions: [(length: Int, lowerBound: Int)], _ arena: Arena
+  ) throws(SQLError) -> Value {
+    try write(values, element, dimensions, arena)
+  }
+
+  private static func write(
+    _ values: some Collection<Value>, _ element: TypeID, _ dimensions: some Collection<(length: Int, lowerBound: Int)>,
+    _ arena: Arena
   ) throws(SQLError) -> Value {
     let storage = element.storage
     var (hasNull, dataSize) = (false, 0)
@@ -269,7 +286,8 @@ package enum ArrayBuilder {
   /// Checks the limits and writes the head; `fill` writes the `size` bytes behind that.
   @unsafe @inline(__always)
   fileprivate static func build(
-    _ count: Int, _ element: TypeID, _ dimensions: [(length: Int, lowerBound: Int)], hasNull: Bool, _ size: Int,
+    _ count: Int, _ element: TypeID, _ dimensions: some Collection<(length: Int, lowerBound: Int)>, hasNull: Bool,
+    _ size: Int,
     _ arena: Arena, _ fill: (UnsafeMutableRawPointer) throws(SQLError) -> Void
   ) throws(SQLError) -> Value {
     guard dimensions.count <= 6 else {
