@@ -219,6 +219,9 @@ final class SessionNames: ObjectNames, @unchecked Sendable {
   init(_ session: SQLSession) { unsafe self.session = session }
   func forget() { unsafe session = nil }
 
+  /// `tableoid::regclass` asks for the same in row after row.
+  private var lastRelation: (oid: UInt32, catalog: UInt64, path: [String], name: String)?
+
   func searchConfiguration(_ number: UInt32) -> TextConfiguration? {
     unsafe session?.newestCatalog?.searchConfigurations[number]
   }
@@ -227,10 +230,17 @@ final class SessionNames: ObjectNames, @unchecked Sendable {
     guard let session = unsafe session, let catalog = session.newestCatalog else { return nil }
     switch kind {
     case .regclass:
+      let path = session.searchPath
+      if let last = lastRelation, last.oid == oid, last.catalog == catalog.serial, last.path == path {
+        return last.name
+      }
       guard let relation = catalog.relation(ObjectID(oid)) else { return nil }
-      let name = SQLWriter.quoted(relation.name)
-      if catalog.isVisible(relation, searchPath: session.searchPath) { return name }
-      return SQLWriter.quoted(catalog.schema(relation.schema)?.name ?? "?") + "." + name
+      var name = SQLWriter.quoted(relation.name)
+      if !catalog.isVisible(relation, searchPath: path) {
+        name = SQLWriter.quoted(catalog.schema(relation.schema)?.name ?? "?") + "." + name
+      }
+      lastRelation = (oid, catalog.serial, path, name)
+      return name
     case .regtype: return TypeID(oid).exists ? SQLType(number: oid).description : nil
     case .regnamespace: return catalog.schema(ObjectID(oid)).map { SQLWriter.quoted($0.name) }
     case .regconfig: return catalog.searchConfigurationName(oid, searchPath: session.searchPath)

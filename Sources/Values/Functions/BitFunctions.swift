@@ -91,12 +91,11 @@ extension FunctionRegistry {
     add(CastEntry(source: .varbit, target: .bit, context: .implicit, method: .relabel))
     for (type, width) in [(TypeID.int4, 32), (.int8, 64)] {
       let toInteger = ScalarFunction(type.info.name, [.bit], returns: type) { (a, _) throws(SQLError) in
-        let bits = BitString(a[0])
-        guard bits.count <= width else {
+        let count = BitString.count(a[0].bytes)
+        guard count <= width else {
           throw SQLError(.numericOutOfRange, "\(type.info.displayName) out of range")
         }
-        var number: UInt64 = 0
-        for index in 0..<bits.count { number = number << 1 | (bits[index] ? 1 : 0) }
+        let number = a[0].bytes.dropFirst(1).reduce(UInt64(0)) { $0 << 8 | UInt64($1) } >> (-count & 7)
         return Value(width == 32 ? Int64(Int32(truncatingIfNeeded: number)) : Int64(bitPattern: number))
       }
       add(CastEntry(source: .bit, target: type, context: .explicit, method: .function(toInteger)))

@@ -151,7 +151,7 @@ struct DateTimeParser {
         continue
       }
       // A month's name decides what the numbers are, wherever it stands.
-      switch DateTimeWord.named(body[start..<at].string.lowercased()) {
+      switch DateTimeWord.named(body[start..<at]) {
       case .filler?: break
       case .month(let month)? where !given.contains(.month):
         fields.month = month
@@ -312,7 +312,7 @@ struct DateTimeParser {
       fields.zone = zone
       return .zone
     }
-    guard let word = DateTimeWord.named(name) else {
+    guard let word = DateTimeWord.named(piece.text) else {
       guard let zone = TimeZone.zone(name) else { throw invalid() }
       fields.zone = zone
       return .zone

@@ -81,7 +81,7 @@ struct DateTimePiece {
         let goesOn =
           isDateMark(mark)
           || ((mark == UInt8(ascii: "+") || TextScan.isDigit(mark))
-            && DateTimeWord.named(text[start..<at].string.lowercased()) == nil)
+            && DateTimeWord.named(text[start..<at]) == nil)
         if goesOn {
           at = run(at + 1) {
             isDateMark($0) || $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "_") || $0 == UInt8(ascii: ":")
@@ -136,9 +136,9 @@ enum DateTimeWord: Equatable {
 
   enum Label { case julian, year, month, day, hour, minute, second }
 
-  static func named(_ word: String) -> DateTimeWord? { all[word.utf8.count <= 10 ? word : String(word.prefix(10))] }
+  static func named(_ letters: Bytes) -> DateTimeWord? { all[letters] }
 
-  private static let all: [String: DateTimeWord] = {
+  private static let all: WordTable<DateTimeWord> = {
     var words: [String: DateTimeWord] = [
       "infinity": .infinity, "epoch": .epoch, "now": .now, "allballs": .allBalls, "today": .day(0),
       "tomorrow": .day(1), "yesterday": .day(-1), "am": .half(0), "pm": .half(12), "ad": .beforeChrist(false),
@@ -155,6 +155,6 @@ enum DateTimeWord: Equatable {
       words[name] = .weekday
       words[String(name.prefix(3))] = .weekday
     }
-    return words
+    return WordTable(words)
   }()
 }

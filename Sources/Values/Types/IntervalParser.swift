@@ -74,16 +74,13 @@ private struct IntervalParser {
       let isNegative = piece.isNegative || allNegative
       switch piece.kind {
       case .word:
-        let word = piece.word
-        if word == "ago" {
-          isAgo = true
-          isUnitOpen = false
-        } else if let named = IntervalParser.units[word.utf8.count <= 10 ? word : String(word.prefix(10))] {
+        if let named = IntervalParser.units[piece.text] {
           unit = named
-          isUnitOpen = false
         } else {
-          throw invalid()
+          guard piece.word == "ago" else { throw invalid() }
+          isAgo = true
         }
+        isUnitOpen = false
       case .signedWord: throw invalid()
       case _ where piece.isClock:
         // As in PostgreSQL, a time replaces the parts of days that stand behind it.
@@ -124,7 +121,7 @@ private struct IntervalParser {
     }
   }
 
-  private static let units: [String: Unit] = {
+  private static let units: WordTable<Unit> = {
     let names: [(Unit, String)] = [
       (.microsecond, "us usec usecs usecond useconds microsecon"),
       (.millisecond, "ms msec msecs msecond mseconds millisecon"), (.second, "s sec secs second seconds"),
@@ -137,7 +134,7 @@ private struct IntervalParser {
     for (unit, list) in names {
       for name in list.split(separator: " ") { units[String(name)] = unit }
     }
-    return units
+    return WordTable(units)
   }()
 
   /// `1-2`: a year and two months.
@@ -165,7 +162,8 @@ private struct IntervalParser {
       return (whole, 0)
     }
     guard text.dropFirst(point + 1).allSatisfy(TextScan.isDigit),
-      let fraction = Double("0" + text.dropFirst(point).string)
+      let fraction = PlainText.double(text.dropFirst(point), isReal: false)
+        ?? Double("0" + text.dropFirst(point).string)
     else { throw invalid() }
     return (whole, fraction)
   }

@@ -61,17 +61,27 @@ package struct TextPairs {
 
   /// As the subscript, for one name alone: no list is made, and longer names are not read.
   static func find(_ name: Bytes, in value: Value) throws(SQLError) -> Bytes?? {
-    let bytes = value.bytes
-    var place = 4
+    let found = try range(of: name, in: value.bytes, from: 4)
+    var place = found.lowerBound
+    return found.isEmpty ? nil : pair(value.bytes, &place).map(\.value)
+  }
+
+  /// Where the pair of a name lies; where it would, and empty, if there is none.
+  @inline(__always)
+  private static func range(of name: Bytes, in bytes: Bytes, from first: Int) throws(SQLError) -> Range<Int> {
+    // Most names differ in their first four bytes, and a length follows even the shortest.
+    let mask = ~(UInt32.max >> (8 * name.count))
+    let head = (0..<4).reduce(UInt32(0)) { $0 << 8 | ($1 < name.count ? UInt32(name[$1]) : 0) }
+    var place = first
     while place < bytes.count {
-      guard let pair = pair(bytes, &place) else { throw damaged() }
-      if pair.name.count < name.count { continue }
-      if pair.name.count > name.count { break }
-      if !name.isEmpty, pair.name[0] < name[0] { continue }
-      let order = pair.name.compare(name)
-      if order >= 0 { return order == 0 ? .some(pair.value) : nil }
+      let start = place
+      guard let other = pair(bytes, &place)?.name else { throw damaged() }
+      if other.count < name.count { continue }
+      if other.count == name.count, bytes.load(start + 4, as: UInt32.self).byteSwapped & mask < head { continue }
+      let order = compare(other, name)
+      if order >= 0 { return start..<(order == 0 ? place : start) }
     }
-    return nil
+    return place..<place
   }
 
   /// The value of a name; nil where there is none, null within where that is the value.
@@ -94,15 +104,22 @@ package struct TextPairs {
 
   /// A value of pairs in any order. Of several with one name the first stays.
   static func make(_ pairs: [Pair], _ arena: Arena) throws(SQLError) -> Value {
+    if pairs.indices.dropFirst().allSatisfy({ compare(pairs[$0 - 1].name, pairs[$0].name) < 0 }) {
+      return try make(ordered: pairs, arena)
+    }
     var order = Array(pairs.indices)
     try order.sortUnlessStopped { a, b in
       let names = compare(pairs[a].name, pairs[b].name)
       return names == 0 ? a < b : names < 0
     }
+    return try make(ordered: order.lazy.map { pairs[$0] }, arena)
+  }
+
+  private static func make(ordered pairs: some Collection<Pair>, _ arena: Arena) throws(SQLError) -> Value {
     var buffer = ByteBuffer(capacity: 16 + pairs.reduce(0) { $0 + 8 + $1.name.count + ($1.value?.count ?? 0) })
     buffer.append(big: Int32(0))
     var (count, last): (Int32, Bytes?) = (0, nil)
-    for pair in order.lazy.map({ pairs[$0] }) where last?.equals(pair.name) != true {
+    for pair in pairs where last?.equals(pair.name) != true {
       last = pair.name
       count += 1
       buffer.append(big: Int32(truncatingIfNeeded: pair.name.count))
@@ -113,6 +130,33 @@ package struct TextPairs {
     try TextFunctions.checkLength(buffer.count)
     buffer.patch(big: count, at: 0)
     return Value(buffer.copied(into: arena))
+  }
+
+  /// The pairs of `old` without those that `new` names; with those of `new`, if it `adds`. What lies between is copied whole.
+  static func merging(_ new: Value, into old: Value, adds: Bool = true, _ arena: Arena) throws(SQLError) -> Value {
+    let (new, old) = (new.bytes, old.bytes)
+    var (place, next) = (0, 4)
+    guard var count = length(old, &place) else { throw damaged() }
+    try StatementMemory.require(old.count + new.count)
+    let start = unsafe arena.allocate(old.count + new.count)
+    var size = 4
+    func append(_ part: Bytes) {
+      unsafe (start + size).copyMemory(from: part.start, byteCount: part.count)
+      size += part.count
+    }
+    while next < new.count {
+      let own = next
+      guard let name = pair(new, &next)?.name else { throw damaged() }
+      let replaced = try range(of: name, in: old, from: place)
+      append(old[place..<replaced.lowerBound])
+      if adds { append(new[own..<next]) }
+      count += (adds ? 1 : 0) - (replaced.isEmpty ? 0 : 1)
+      place = replaced.upperBound
+    }
+    append(old.dropFirst(place))
+    try TextFunctions.checkLength(size)
+    unsafe start.storeBytes(of: Int32(truncatingIfNeeded: count).bigEndian, as: Int32.self)
+    return unsafe Value(Bytes(start: start, count: size))
   }
 
   /// What a client sends in binary form.
@@ -134,8 +178,8 @@ package struct TextPairs {
     guard !a[1].isNull else {
       throw SQLError(SQLState(rawValue: "22004"), "hstore subscript in assignment must not be null")
     }
-    let new = Pair(a[1].bytes, a[2].isNull ? nil : a[2].bytes)
-    return try make([new] + (a[0].isNull ? [] : TextPairs(a[0]).list), c.arena)
+    let new = try make([Pair(a[1].bytes, a[2].isNull ? nil : a[2].bytes)], c.arena)
+    return a[0].isNull ? new : try merging(new, into: a[0], c.arena)
   }
 
   package static func severalSubscripts(at position: Int?) -> SQLError {

@@ -117,19 +117,17 @@ extension Extension {
 
   private static let changed: [ScalarFunction] = [
     ScalarFunction("delete", [.hstore, .text], returns: .hstore) { (a, c) throws(SQLError) in
-      let name = a[1].bytes
-      return try TextPairs.make(try TextPairs(a[0]).list.filter { !$0.name.equals(name) }, c.arena)
+      try TextPairs.merging(TextPairs.make([(a[1].bytes, nil)], c.arena), into: a[0], adds: false, c.arena)
     },
     ScalarFunction("delete", [.hstore, texts], returns: .hstore) { (a, c) throws(SQLError) in
-      let gone = try TextPairs(try TextPairs.make(try names(a[1]).map { ($0, nil) }, c.arena))
-      return try TextPairs.make(try TextPairs(a[0]).list.filter { gone[$0.name] == nil }, c.arena)
+      try TextPairs.merging(TextPairs.make(names(a[1]).map { ($0, nil) }, c.arena), into: a[0], adds: false, c.arena)
     },
     ScalarFunction("delete", [.hstore, .hstore], returns: .hstore) { (a, c) throws(SQLError) in
       let gone = try TextPairs(a[1])
       return try TextPairs.make(try TextPairs(a[0]).list.filter { !gone.has($0) }, c.arena)
     },
     ScalarFunction("hs_concat", [.hstore, .hstore], returns: .hstore) { (a, c) throws(SQLError) in
-      try TextPairs.make(try TextPairs(a[1]).list + TextPairs(a[0]).list, c.arena)
+      try TextPairs.merging(a[1], into: a[0], c.arena)
     },
   ]
 
