@@ -2,6 +2,7 @@
 from collections.abc import Iterable
 
 SCHEMA = """
+CREATE EXTENSION IF NOT EXISTS hstore;
 CREATE TABLE patron (id int PRIMARY KEY, name text);
 INSERT INTO patron SELECT i, 'name' || i FROM generate_series(1, 10000) i;
 CREATE TABLE receipt (id int PRIMARY KEY, patron int, made timestamptz, total numeric(10, 2), code char(10), note text);
@@ -44,6 +45,12 @@ FUNCTIONS = {
     "filling_a_matrix": ("a int[] := array_fill(0, ARRAY[400, 400])",
                          "FOR i IN 2..400 LOOP FOR j IN 2..400 LOOP a[i][j] := least(a[i - 1][j], a[i][j - 1]) + 1; END LOOP; "
                          "END LOOP; n := a[400][400]"),
+    "choosing": ("k int := 4",
+                 "FOR i IN 1..200000 LOOP CASE i % k WHEN 0 THEN n := n + 1; WHEN 1, 2 THEN n := n + 2; ELSE END CASE; END LOOP"),
+    "gathering_pairs": ("h hstore := ''", "FOR i IN 1..3000 LOOP h := h || hstore('k' || i, 'v'); END LOOP; n := length(h::text)"),
+    "making_tables": ("form text := 'CREATE TEMP TABLE scratch%s (id int PRIMARY KEY)'",
+                      "FOR i IN 1..600 LOOP EXECUTE format(form, i); n := n + 1; END LOOP"),
+    "leaving_early": ("r record", "FOR r IN SELECT * FROM receipt ORDER BY made LOOP n := n + r.id; EXIT WHEN n > 99; END LOOP"),
     "newest_receipt": ("r receipt", "FOR i IN 1..20 LOOP SELECT * INTO r FROM receipt ORDER BY made DESC; n := n + r.id; END LOOP"),
 }
 SCHEMA += "".join(

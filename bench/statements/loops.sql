@@ -76,3 +76,16 @@ SELECT count(*) FROM receipt WHERE code LIKE 'ab%';
 -- 23 slices, stacks and casts of short arrays
 SELECT sum(cardinality(a[2:]) + cardinality(ARRAY[a, a]) + cardinality(a::bigint[]) + cardinality(array_remove(a, 7)))
 FROM (SELECT ARRAY[id, patron, 7] AS a FROM receipt OFFSET 0) s;
+
+-- 24 CASE in a loop
+SELECT choosing();
+
+-- 25 an hstore that grows
+SELECT gathering_pairs();
+
+-- 26 many temporary tables
+-- before: DISCARD TEMP;
+SELECT making_tables();
+
+-- 27 FOR over an order of time, left at once
+SELECT leaving_early();

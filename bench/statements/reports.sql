@@ -158,3 +158,19 @@ SELECT count(*), count(v.detail) FROM tariff t LEFT JOIN visit v ON v.code = md5
 
 -- 43 the first rows of an order whose first key has one value in most
 SELECT id, code, detail FROM visit ORDER BY shop = 3, spent, id LIMIT 10;
+
+-- 44 an order of texts that begin alike
+SELECT id FROM visit ORDER BY 'https://example.org/visits/' || code OFFSET 99995;
+
+-- 45 an order of four keys, of which three have few values
+SELECT id FROM visit ORDER BY 'shop ' || shop, spent > 700, guest % 7, code OFFSET 99995;
+
+-- 46 an order of char(n)
+SELECT id FROM visit ORDER BY code::char(40) OFFSET 99995;
+
+-- 47 a sort on disk
+-- before: SET work_mem = '2MB';
+SELECT id, code, made, spent FROM visit ORDER BY spent, id OFFSET 99995;
+
+-- 48 for each row, a count among few others that no index finds
+SELECT sum((SELECT count(*) FROM visit WHERE spent < 10 AND guest % 200 < t.id)) FROM tariff t WHERE id < 30;
