@@ -24,7 +24,7 @@ extension CatalogSnapshot {
   ) throws(SQLError) -> TextConfiguration {
     let system = "pg_catalog"
     let schemas = name.schema.map { [$0] } ?? (searchPath.contains(system) ? [] : [system]) + searchPath
-    for schema in schemas {
+    for schema in schemas where name.schema != nil || self.schema(named: schema)?.id != .temporarySchema {
       if schema == system, let known = TextConfiguration.builtIn.first(where: { $0.name == name.name }) { return known }
       if let own = ownSearchConfiguration(name.name, in: schema) { return searchConfigurations[own.id.rawValue]! }
     }

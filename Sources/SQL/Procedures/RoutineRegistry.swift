@@ -234,7 +234,7 @@ extension FunctionRegistry {
       add(
         Operator(
           sign.name, types.count == 2 ? types[0] : nil, right, function, commutator: body.commutator,
-          negator: body.negator))
+          negator: body.negator, defined: sign.id))
     }
   }
 

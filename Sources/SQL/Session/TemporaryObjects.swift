@@ -275,8 +275,10 @@ extension SQLSession {
     guard let objects = temporary else { return }
     let catalog = try catalog()
     let all = objects.relations.compactMap { catalog.relation($0) }
-    if !all.isEmpty {
-      try DefinitionRunner(self, InnerSink(self), "").dropAll(all, cascade: true, isSilent: true)
+    let definition = DefinitionRunner(self, SilentSink(), "")
+    if !all.isEmpty { try definition.dropAll(all, cascade: true) }
+    for case .routine(let routine) in objects.records.values.map(\.record) {
+      try definition.drop(routine, cascade: true)
     }
   }
 

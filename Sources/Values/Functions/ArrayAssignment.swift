@@ -66,7 +66,7 @@ package enum ArrayAssignment {
     _ arena: Arena
   ) throws(SQLError) -> Value {
     for index in 0..<numbers.count where numbers[index].isNull { throw nullSubscript() }
-    guard !new.isNull else { return array }
+    guard !new.isNull else { return array.isNull ? try ArrayBuilder.make([], element: element, arena) : array }
     let source = try ArrayView(new.bytes)
     let view = array.isNull ? nil : try ArrayView(array.bytes)
     var (values, dimensions) = (try view?.values ?? [], view?.shape ?? [])

@@ -248,10 +248,12 @@ package final class Operator: Sendable {
   /// The operator that means the same with the operands exchanged, and the one that means the opposite.
   package let commutator: String?
   package let negator: String?
+  /// pg_operator.oid of one that CREATE OPERATOR has made.
+  let defined: ObjectID?
 
   package init(
     _ name: String, _ left: TypeID?, _ right: TypeID, _ function: ScalarFunction, commutator: String? = nil,
-    negator: String? = nil
+    negator: String? = nil, defined: ObjectID? = nil
   ) {
     self.name = name
     self.left = left
@@ -259,5 +261,6 @@ package final class Operator: Sendable {
     self.function = function
     self.commutator = commutator
     self.negator = negator
+    self.defined = defined
   }
 }

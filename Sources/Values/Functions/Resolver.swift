@@ -37,6 +37,8 @@ package final class Resolver {
   package var onLiteral: ((Int, SQLType) -> Void)?
   /// Told, by its position, a spelling of a literal with dates or times that means the same under all settings and at any time.
   package var onTime: ((Int, String) -> Void)?
+  /// Told of each operator of the user's that is chosen, also where it is not written: for IN, BETWEEN, USING.
+  package var onOperator: ((ObjectID) -> Void)?
   /// What the operands at these places were taken for, where someone asks.
   package var coercions: [Int: (source: TypeID, target: TypeID)]?
 
@@ -238,6 +240,14 @@ package final class Resolver {
   package func operatorEntry(
     _ name: String, _ left: SQLType?, _ right: SQLType, at position: Int?
   ) throws(SQLError) -> Operator {
+    let entry = try chooseOperator(name, left, right, at: position)
+    if let defined = entry.defined { onOperator?(defined) }
+    return entry
+  }
+
+  private func chooseOperator(_ name: String, _ left: SQLType?, _ right: SQLType, at position: Int?) throws(SQLError)
+    -> Operator
+  {
     var l = left?.id
     var r = right.id
     // An unknown beside a known type is first tried as that type.

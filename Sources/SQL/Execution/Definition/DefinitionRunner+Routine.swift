@@ -454,24 +454,22 @@ extension DefinitionRunner {
   }
 
   /// What calls the function, apart from the bodies of others: it would be broken without it.
-  private func users(of routine: RoutineDescriptor) throws(SQLError) -> [StoredText] {
+  func users(of routine: RoutineDescriptor) throws(SQLError) -> [StoredText] {
     if routine.kind == .cast { return [] }
     if routine.kind == .searchConfiguration { return try users(ofSearch: routine) }
     // A text calls it by its name or by an operator.
     let catalog = try catalog()
     let symbols = catalog.extensions.flatMap(\.operators).filter { $0.function.id == routine.id }
-    let names = [routine.isSign ? routine.name : SQLWriter.quoted(routine.name) + "("] + symbols.map(\.symbol.text)
-    // Of an operator only what it calls is noted.
-    var called = routine.id
-    if case .routine(let function)? = SignBody(routine)?.function { called = function }
+    let names = [SQLWriter.quoted(routine.name) + "("] + symbols.map(\.symbol.text)
     var found: [StoredText] = []
     let near = routine.isSign || !symbols.isEmpty ? catalog.everything : catalog.naming(routine.id, or: [routine.name])
     for stored in try storedTexts(of: near)
-    where names.contains(where: stored.text.contains) && stored.object != routine.id {
+    where (routine.isSign || names.contains(where: stored.text.contains)) && stored.object != routine.id {
       // Which of the functions of the name is called, only binding tells.
       let binder = try session.makeBinder(checksRights: false)
+      binder.resolver.onOperator = { [unowned binder] in binder.routinesUsed.insert($0) }
       do throws(SQLError) { try stored.bind(binder) } catch {}
-      if binder.routinesUsed.contains(called), found.last?.name != stored.name { found.append(stored) }
+      if binder.routinesUsed.contains(routine.id), found.last?.name != stored.name { found.append(stored) }
     }
     return found
   }

@@ -5,7 +5,16 @@ internal import Values
 extension DefinitionRunner {
   func createOperator(_ create: Syntax.CreateOperator) throws(SQLError) -> String {
     let symbol = create.name.symbol
-    let schema = try schema(for: Syntax.QualifiedName(create.name.schema + [symbol]))
+    let schema = try lastingSchema(for: Syntax.QualifiedName(create.name.schema + [symbol]), kinds: "operators")
+    let rights = try session.rights()
+    // It is chosen wherever its types fit best, and its function then runs with the rights of whoever wrote `a = b`.
+    let shared = try catalog().schema(named: "public")
+    guard rights.isSuperuser || shared.map({ rights.privileges(onSchema: $0.id).contains(.create) }) == true else {
+      throw SQLError(
+        .insufficientPrivilege, "permission denied to create operator \(symbol)",
+        detail: "An operator applies in all schemas, whatever the search path is.",
+        hint: "Have a role create it that has the CREATE privilege on schema public.")
+    }
     var types: [SQLType] = []
     for name in [create.left, create.right] {
       if let name { types.append(try TypeBinding.type(name).unmodified) }
@@ -17,11 +26,16 @@ extension DefinitionRunner {
     var body = SignBody(function: function)
     body.commutator = create.commutator?.symbol
     body.negator = create.negator?.symbol
-    try put(
-      .routine(
-        RoutineDescriptor(
-          id: try newID(), name: symbol, schema: schema.id, owner: try newOwner(), kind: .operator,
-          language: "internal", parameters: types.map { .init(type: $0) }, result: result, body: body.text)))
+    let made = RoutineDescriptor(
+      id: try newID(), name: symbol, schema: schema.id, owner: try newOwner(), kind: .operator,
+      language: "internal", parameters: types.map { .init(type: $0) }, result: result, body: body.text)
+    try put(.routine(made))
+    if !rights.isSuperuser, let taken = try users(of: made).first {
+      throw SQLError(
+        .insufficientPrivilege, "permission denied to create \(made.title)",
+        detail: "It would change the meaning of \(taken.name).",
+        hint: "Choose another name, or have a superuser create it.")
+    }
     return "CREATE OPERATOR"
   }
 

@@ -15,7 +15,7 @@ extension DefinitionRunner {
     return try session.temporarySchema()
   }
 
-  /// The schema for something of a kind that no session has for itself: it would outlast its schema.
+  /// The schema for something of a kind that no session has for itself.
   func lastingSchema(for name: Syntax.QualifiedName, kinds: String) throws(SQLError) -> SchemaDescriptor {
     guard namesOwnSchema(name) else { return try schema(for: name) }
     throw SQLError(
