@@ -124,7 +124,14 @@ extension Binder {
       throw SQLError(
         .undefinedFunction, "function \(schema).\(name.name) does not exist", position: place(name.position))
     }
-    // The plain name has what the session's path adds to it.
+    // The plain name has what the session's path adds to it: the constructors of ranges, and functions.
+    if isStored, name.schema == nil, catalog.hasTypeFunctions, let home = searchPath.first,
+      resolver.registry.functions(named: Binder.builtInPrefix + name.name).scalars.allSatisfy(
+        \.result.isOfDefinedRanges),
+      !FunctionRegistry.complete.hasFunction(name.name), resolver.registry.hasFunction("\(home).\(name.name)")
+    {
+      return "\(home).\(name.name)"
+    }
     guard isStored || name.schema != nil, catalog.routines[name.name] != nil else { return name.name }
     let builtIn = Binder.builtInPrefix + name.name
     if name.schema != nil || resolver.registry.hasFunction(builtIn) { return builtIn }

@@ -258,6 +258,11 @@ extension Binder {
     searchPath = path
     isStored = true
     meanings = nil
+    // Those of other schemas are stored with them.
+    resolver.searchConfiguration = { [unowned self] text in
+      guard isStored, let name = try? SQLParser.parseQualifiedName(text) else { return nil }
+      return try? catalog.searchConfiguration(name, searchPath: ["public"]).number
+    }
   }
 
   /// The expression as the catalog keeps it, after it was bound with `meanings`.
@@ -320,6 +325,13 @@ extension Binder {
       case .set(let function): (function.routine, function.volatility)
       case .aggregate(let function): (function.routine, function.routine == 0 ? .immutable : .volatile)
       }
+    if number == 0, meanings != nil, call.name.position != 0, case .scalar(let function) = resolved.function,
+      function.result.isOfDefinedRanges, let range = catalog.definedTypes[function.result],
+      range.info.name == call.name.name
+    {
+      meanings?.calls[call.name.position] = Meanings.Call(
+        schema: range.schema, isHidden: false, parameters: [], casts: [])
+    }
     guard let routine = note(number, volatility), meanings != nil, call.name.position != 0,
       let schema = catalog.schema(routine.schema)
     else { return }

@@ -29,6 +29,9 @@ extension RoutineDescriptor {
   /// The language of functions whose code is here, as PostgreSQL calls it; users cannot write in it.
   package static let nativeLanguage = "c"
 
+  /// Who may change it. Everybody takes an extension's functions for the program's, whoever has installed it.
+  var keeper: ObjectID { language == RoutineDescriptor.nativeLanguage ? .bootstrapRole : owner }
+
   /// The extension that brought the function: its body is the extension's name.
   private var source: Extension? { language == RoutineDescriptor.nativeLanguage ? Extension.named(body) : nil }
   /// The function's code.

@@ -69,7 +69,7 @@ extension CatalogSnapshot {
     for item in extensions { item.known?.extend?(&registry) }
     for item in extensions { registry.add(item.operators) }
     for sign in signs { registry.add(sign, self, builtin) }
-    addRanges(to: &registry, searchPath: searchPath)
+    addRanges(to: &registry, builtin, searchPath: searchPath)
     // Constraints call functions. What is made for them lacks the domains, and is not kept for statements.
     registry = withRoutines(registry, builtin, searchPath, KnownFunctions())
     let domains = addDomains(to: &registry, searchPath: searchPath, known: checks ?? [:])
@@ -119,7 +119,7 @@ extension CatalogSnapshot {
       return routines[name] == nil ? nil : base.functions(named: (isVariadic ? "VARIADIC " : "") + name)
     }
     _ = name.drop(prefix: "CALL ")
-    let meant = visible(name, builtin, searchPath) + qualified(name)
+    let meant = beginsWithSchema(name) ? qualified(name) : visible(name, builtin, searchPath)
     if meant.isEmpty { return nil }
     var made = FunctionRegistry()
     for routine in meant {
@@ -161,6 +161,14 @@ extension CatalogSnapshot {
       }
     }
     return found
+  }
+
+  /// Whether a name of the registry reads as `schema.name`. What is itself called so must not stand in for that.
+  func beginsWithSchema(_ key: String) -> Bool {
+    let bytes = key.utf8
+    return bytes.indices.contains {
+      bytes[$0] == UInt8(ascii: ".") && schema(named: String(decoding: bytes[..<$0], as: UTF8.self)) != nil
+    }
   }
 
   /// Those that `schema.name` means; either part may have dots of its own.

@@ -107,7 +107,8 @@ extension Resolver {
       do throws(SQLError) {
         // The modifier of a literal is applied as its cast would: text is cut only when the cast is explicit.
         let base = try Bytes.with(text) { (bytes) throws(SQLError) in
-          try TypeCodec.parse(
+          if type.id == .regconfig, let number = searchConfiguration?(bytes.string) { return Value(Int64(number)) }
+          return try TypeCodec.parse(
             bytes, SQLType(type.id, modifier: type.id == .interval ? type.modifier : -1), arena, format)
         }
         let value = try TypeModifier.apply(base, type, explicit: context == .explicit, arena)

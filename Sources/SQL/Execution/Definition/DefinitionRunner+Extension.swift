@@ -13,6 +13,11 @@ extension DefinitionRunner {
         hint: "Available are \(InstalledExtension.available.map(\.name).sorted().joined(separator: ", ")).",
         position: place(name.position))
     }
+    guard try session.rights().onDatabase.contains(.create) else {
+      throw SQLError(
+        .insufficientPrivilege, "permission denied to create extension \"\(name.text)\"",
+        hint: "Must have CREATE privilege on current database to create this extension.")
+    }
     for type in known.types { try createKnownType(type, schema) }
     try createFunctions(known, schema)
     return "CREATE EXTENSION"

@@ -47,10 +47,14 @@ extension DefinitionRunner {
 
 extension CatalogSnapshot {
   /// Adds what makes the values of ranges, under the names of their types.
-  func addRanges(to registry: inout FunctionRegistry, searchPath: [String]) {
+  func addRanges(to registry: inout FunctionRegistry, _ builtin: FunctionRegistry, searchPath: [String]) {
     for type in types {
       guard let multirange = type.multirange, let schema = schema(type.schema)?.name else { continue }
-      for prefix in searchPath.contains(schema) ? ["", schema + "."] : [schema + "."] {
+      // Stored texts take for built in whatever is added here under a plain name.
+      let mayMislead = [type.name, multirange].contains {
+        builtin.hasFunction($0) || $0.utf8.contains(UInt8(ascii: "."))
+      }
+      for prefix in searchPath.contains(schema) && !mayMislead ? ["", schema + "."] : [schema + "."] {
         registry.addRange(TypeID(type.id.rawValue), name: prefix + type.name, multirange: prefix + multirange)
       }
     }

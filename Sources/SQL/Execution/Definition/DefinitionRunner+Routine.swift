@@ -23,7 +23,7 @@ extension DefinitionRunner {
           SQLState(rawValue: "42723"),
           "function \"\(routine.name)\" already exists with same argument types")
       }
-      guard try session.rights().owns(same.owner) else {
+      guard try session.rights().owns(same.keeper) else {
         throw Rights.notOwner(same.kind == .procedure ? "procedure" : "function", same.name)
       }
       try checkReplaceable(same, routine)
@@ -333,7 +333,7 @@ extension DefinitionRunner {
   }
 
   func mustOwn(_ routine: RoutineDescriptor) throws(SQLError) {
-    guard try session.rights().owns(routine.owner) else {
+    guard try session.rights().owns(routine.keeper) else {
       let kind =
         switch routine.kind {
         case .procedure: "procedure"
@@ -454,7 +454,7 @@ extension DefinitionRunner {
   }
 
   /// What calls the function, apart from the bodies of others: it would be broken without it.
-  func users(of routine: RoutineDescriptor) throws(SQLError) -> [StoredText] {
+  private func users(of routine: RoutineDescriptor) throws(SQLError) -> [StoredText] {
     if routine.kind == .cast { return [] }
     if routine.kind == .searchConfiguration { return try users(ofSearch: routine) }
     // A text calls it by its name or by an operator.
@@ -466,10 +466,7 @@ extension DefinitionRunner {
     for stored in try storedTexts(of: near)
     where (routine.isSign || names.contains(where: stored.text.contains)) && stored.object != routine.id {
       // Which of the functions of the name is called, only binding tells.
-      let binder = try session.makeBinder(checksRights: false)
-      binder.resolver.onOperator = { [unowned binder] in binder.routinesUsed.insert($0) }
-      do throws(SQLError) { try stored.bind(binder) } catch {}
-      if binder.routinesUsed.contains(routine.id), found.last?.name != stored.name { found.append(stored) }
+      if try routines(of: stored).used.contains(routine.id), found.last?.name != stored.name { found.append(stored) }
     }
     return found
   }

@@ -26,17 +26,27 @@ extension DefinitionRunner {
     var body = SignBody(function: function)
     body.commutator = create.commutator?.symbol
     body.negator = create.negator?.symbol
-    let made = RoutineDescriptor(
-      id: try newID(), name: symbol, schema: schema.id, owner: try newOwner(), kind: .operator,
-      language: "internal", parameters: types.map { .init(type: $0) }, result: result, body: body.text)
-    try put(.routine(made))
-    if !rights.isSuperuser, let taken = try users(of: made).first {
-      throw SQLError(
-        .insufficientPrivilege, "permission denied to create \(made.title)",
-        detail: "It would change the meaning of \(taken.name).",
-        hint: "Choose another name, or have a superuser create it.")
-    }
+    try add(
+      sign: RoutineDescriptor(
+        id: try newID(), name: symbol, schema: schema.id, owner: try newOwner(), kind: .operator,
+        language: "internal", parameters: types.map { .init(type: $0) }, result: result, body: body.text))
     return "CREATE OPERATOR"
+  }
+
+  /// - Throws: 42501 where a text that another role has stored would mean something else with it.
+  private func add(sign: RoutineDescriptor) throws(SQLError) {
+    let (catalog, rights) = (try catalog(), try session.rights())
+    let texts = (rights.isSuperuser ? [] : try storedTexts()).filter {
+      !rights.owns(catalog.relation($0.object)?.owner(in: catalog) ?? .bootstrapRole)
+    }
+    let before = try texts.map(routines(of:))
+    try put(.routine(sign))
+    for (text, meant) in zip(texts, before) where try routines(of: text) != meant {
+      throw SQLError(
+        .insufficientPrivilege, "permission denied to create \(sign.title)",
+        detail: "It would change the meaning of \(text.name).",
+        hint: "Have the owner of that create it, or a superuser.")
+    }
   }
 
   /// The function that takes just these types, and what it gives.
@@ -71,7 +81,9 @@ extension DefinitionRunner {
     let target = try TypeBinding.type(create.target).unmodified
     let catalog = try catalog()
     let rights = try session.rights()
-    guard [source, target].contains(where: { rights.owns(catalog.definition(of: $0)?.owner ?? .bootstrapRole) }) else {
+    // The types of extensions count as built in: their operators apply everywhere.
+    let own = [source, target].compactMap { catalog.definition(of: $0) }.filter { $0.definition != .known }
+    guard rights.isSuperuser || own.contains(where: { rights.owns($0.owner) }) else {
       throw SQLError(
         .insufficientPrivilege, "must be owner of type \(source.description) or type \(target.description)")
     }
@@ -94,11 +106,10 @@ extension DefinitionRunner {
           ? "source data type and target data type are the same"
           : "cast from type \(source.description) to type \(target.description) already exists")
     }
-    try put(
-      .routine(
-        RoutineDescriptor(
-          id: try newID(), name: "", schema: .publicSchema, owner: try newOwner(), kind: .cast, language: "internal",
-          parameters: [.init(type: source)], result: target, body: body.text)))
+    try add(
+      sign: RoutineDescriptor(
+        id: try newID(), name: "", schema: .publicSchema, owner: try newOwner(), kind: .cast, language: "internal",
+        parameters: [.init(type: source)], result: target, body: body.text))
     return "CREATE CAST"
   }
 

@@ -31,7 +31,9 @@ extension Binder {
   func bind(
     stored tree: Syntax.Expression, at site: ExpressionSite, over shape: TableDescriptor? = nil
   ) throws(SQLError) -> Volatility {
-    (searchPath, isStored) = (catalog.storedPath, true)
+    let noted = meanings
+    readStored(catalog.storedPath)
+    meanings = noted
     func table(_ id: ObjectID) throws(SQLError) -> TableDescriptor {
       guard let table = shape ?? catalog.tables[id] ?? catalog.viewRows[id] else {
         throw SQLError(.internalError, "table \(id) is not there")

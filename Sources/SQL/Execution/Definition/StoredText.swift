@@ -60,6 +60,14 @@ extension DefinitionRunner {
     return texts
   }
 
+  /// The functions and operators of users that a text means, as far as it binds.
+  func routines(of stored: StoredText) throws(SQLError) -> (used: Set<ObjectID>, isBound: Bool) {
+    let binder = try session.makeBinder(checksRights: false)
+    binder.resolver.onOperator = { [unowned binder] in binder.routinesUsed.insert($0) }
+    let isBound = (try? stored.bind(binder)) != nil
+    return (binder.routinesUsed, isBound)
+  }
+
   private func texts(of table: TableDescriptor) -> [StoredText] {
     func overRow(_ value: StoredExpression, _ name: String, _ removal: Removal) -> StoredText {
       StoredText(value, at: .condition(table: table.id), name, table.id, removal)
