@@ -222,7 +222,7 @@ extension Binder {
     }
   }
 
-  /// Notes what constants name: texts of the catalog are read with the search path of who uses them.
+  /// Notes what constants name: texts of the catalog are not read with the search path that they were written under.
   func noteNamings() {
     resolver.onNaming = { [unowned self] naming in
       // Of another text that this one uses nothing is noted.
@@ -258,11 +258,16 @@ extension Binder {
     searchPath = path
     isStored = true
     meanings = nil
+    resolver.named = { [unowned self] in storedNumber(of: $0, $1) }
+  }
+
+  /// What a constant of regclass or regconfig means in a stored text, whatever its reader has of that name.
+  private func storedNumber(of text: String, _ type: TypeID) -> UInt32? {
+    guard isStored, let name = try? SQLParser.parseQualifiedName(text) else { return nil }
     // Those of other schemas are stored with them.
-    resolver.searchConfiguration = { [unowned self] text in
-      guard isStored, let name = try? SQLParser.parseQualifiedName(text) else { return nil }
-      return try? catalog.searchConfiguration(name, searchPath: ["public"]).number
-    }
+    let path = searchPath == catalog.storedPath ? ["public"] : searchPath
+    if type == .regclass { return try? catalog.relation(name, searchPath: path)?.id.rawValue }
+    return try? catalog.searchConfiguration(name, searchPath: path).number
   }
 
   /// The expression as the catalog keeps it, after it was bound with `meanings`.

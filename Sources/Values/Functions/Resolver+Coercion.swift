@@ -107,7 +107,9 @@ extension Resolver {
       do throws(SQLError) {
         // The modifier of a literal is applied as its cast would: text is cut only when the cast is explicit.
         let base = try Bytes.with(text) { (bytes) throws(SQLError) in
-          if type.id == .regconfig, let number = searchConfiguration?(bytes.string) { return Value(Int64(number)) }
+          if type.id == .regclass || type.id == .regconfig, let number = named?(bytes.string, type.id) {
+            return Value(Int64(number))
+          }
           return try TypeCodec.parse(
             bytes, SQLType(type.id, modifier: type.id == .interval ? type.modifier : -1), arena, format)
         }

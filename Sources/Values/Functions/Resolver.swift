@@ -37,8 +37,8 @@ package final class Resolver {
   package var onLiteral: ((Int, SQLType) -> Void)?
   /// Told, by its position, a spelling of a literal with dates or times that means the same under all settings and at any time.
   package var onTime: ((Int, String) -> Void)?
-  /// Asked what a constant of regconfig means, before the session is.
-  package var searchConfiguration: ((String) -> UInt32?)?
+  /// Asked what a constant of regclass or regconfig means, before the session is.
+  package var named: ((String, TypeID) -> UInt32?)?
   /// Told of each operator of the user's that is chosen, also where it is not written: for IN, BETWEEN, USING.
   package var onOperator: ((ObjectID) -> Void)?
   /// What the operands at these places were taken for, where someone asks.

@@ -52,6 +52,7 @@ import Testing
     ("concat(a, 'x'::text)::text <> 'otherx'", "TYPE concat AS RANGE (subtype = text)"),
     ("span('a', 'n') @> a::text", "TYPE span AS RANGE (subtype = int)"),
     ("far('a', 'n') @> a::text", "FUNCTION far(text, text) RETURNS public.span RETURN '(,)'::public.span"),
+    ("a = 'mine' OR 'public.t'::regclass <> 't'::regclass", "TEMP TABLE t ()"),
     ("to_tsvector('english', a) <> ''", "TEXT SEARCH CONFIGURATION english (COPY = simple)"),
   ])
   func norDoesTheReadersPathChangeIt(_ condition: String, _ definition: String) {
