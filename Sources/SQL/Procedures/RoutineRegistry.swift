@@ -164,7 +164,7 @@ extension CatalogSnapshot {
   }
 
   /// Whether a name of the registry reads as `schema.name`. What is itself called so must not stand in for that.
-  func beginsWithSchema(_ key: String) -> Bool {
+  private func beginsWithSchema(_ key: String) -> Bool {
     let bytes = key.utf8
     return bytes.indices.contains {
       bytes[$0] == UInt8(ascii: ".") && schema(named: String(decoding: bytes[..<$0], as: UTF8.self)) != nil
