@@ -247,6 +247,15 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     return unsafe value
   }
 
+  /// Whether reading more than is needed could make it conflict with more.
+  package var isMindfulOfReads: Bool { unsafe remembersReads && !footprint.isLost }
+
+  /// What `get` would remember, for a key that a cursor has answered which remembers nothing.
+  package func countAsRead(_ key: UnsafeRawBufferPointer) throws(TransactionError) {
+    guard isMindfulOfReads, case .nothing = unsafe try own(key, asOf: view) else { return }
+    unsafe footprint.addPoint(key)
+  }
+
   /// What the transaction itself says of `key`, up to the operation `view`; nil: all.
   @inline(__always)
   private func own(

@@ -3,9 +3,8 @@ internal import Values
 
 // A join by equality: the rows of one side are kept in a hash table, those of the other look theirs up.
 //
-// The table is open addressing over chains: `heads[hash & mask]` is the first kept row of a bucket plus one, `following[row]`
-// the next. Kept rows hold their keys first, then the saved slots. A key with a null is kept only where rows without a
-// partner are given. The kept side is the right one of the join's kind.
+// Kept rows hold their keys first, then the saved slots. A key with a null is kept only where rows without a partner are
+// given. The kept side is the right one of the join's kind.
 //
 // Where chains are long and the condition has inequalities, rows are searched by those instead (BandSearch.swift).
 //
@@ -28,8 +27,7 @@ final class HashJoinSource: EvaluatingSource {
   /// Whether the kept rows are the same each time that it is opened. Never in a join that marks or unlinks them.
   private let isSteady: Bool
   private let store: RowStore
-  private var heads: [Int32] = []
-  private var following: [Int32] = []
+  private var chains = HashChains()
   @exclusivity(unchecked) private var hashes: [UInt32] = []
   private var matchedRows: [Bool] = []
   private var current: Int32 = 0
@@ -161,20 +159,7 @@ final class HashJoinSource: EvaluatingSource {
 
   private func makeTable() throws(SQLError) {
     band?.forget()
-    var size = 16
-    while size < store.count * 2 { size *= 2 }
-    var heads = [Int32](repeating: 0, count: size)
-    var following = [Int32](repeating: 0, count: store.count)
-    let hashes = unsafe hashes
-    let mask = size - 1
-    for row in stride(from: store.count - 1, through: 0, by: -1) {
-      try tick()
-      let bucket = Int(hashes[row]) & mask
-      following[row] = heads[bucket]
-      heads[bucket] = Int32(row + 1)
-    }
-    self.heads = heads
-    self.following = following
+    chains = unsafe try HashChains(hashes, self)
     linkedCount = store.count
     if kind.givesLoneRightRows { matchedRows = Array(repeating: false, count: store.count) }
   }
@@ -206,7 +191,7 @@ final class HashJoinSource: EvaluatingSource {
     arena.reset()
     matched = false
     hasProbe = true
-    current = try readKeys() ? heads[Int(probeHash) & (heads.count - 1)] : 0
+    current = try readKeys() ? chains[probeHash] : 0
     return true
   }
 
@@ -292,7 +277,7 @@ final class HashJoinSource: EvaluatingSource {
     while current != 0 {
       try tick()
       let row = Int(current) - 1
-      current = isSearching ? nextInBand() : following[row]
+      current = isSearching ? nextInBand() : chains.following[row]
       guard unsafe hashes[row] == probeHash, isEqual(row) else { continue }
       if condition != nil || (kind != .semi && kind != .anti) {
         store.load(row, frame, buildSlots, from: orders.count)
@@ -322,7 +307,7 @@ final class HashJoinSource: EvaluatingSource {
     while current != 0 {
       try tick()
       let row = Int(current) - 1
-      current = following[row]
+      current = chains.following[row]
       var isPartner = unsafe hashes[row] == probeHash && isEqual(row)
       if isPartner {
         store.load(row, frame, buildSlots, from: orders.count)
@@ -333,9 +318,9 @@ final class HashJoinSource: EvaluatingSource {
         continue
       }
       if previous == 0 {
-        heads[Int(probeHash) & (heads.count - 1)] = current
+        chains[probeHash] = current
       } else {
-        following[Int(previous) - 1] = current
+        chains.following[Int(previous) - 1] = current
       }
       linkedCount -= 1
       if kind == .rightSemi { return true }
@@ -365,8 +350,7 @@ final class HashJoinSource: EvaluatingSource {
     store.removeAll()
     band?.forget()
     for key in joinKeys { key.filter.passAll() }
-    heads = []
-    following = []
+    chains = HashChains()
     unsafe hashes = []
     spill = nil
   }
@@ -406,7 +390,7 @@ final class HashJoinSource: EvaluatingSource {
       for (index, slot) in probeSlots.enumerated() { frame[slot] = values[orders.count + index] }
       let (hash, hasNull) = hash(values)
       probeHash = hash
-      if !hasNull { current = heads[Int(hash) & (heads.count - 1)] }
+      if !hasNull { current = chains[hash] }
       return true
     }
   }

@@ -3,10 +3,11 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-/// The rows that an index names, where they lie side by side in their table, as those of an hour do under a serial key: a cursor
-/// that goes along takes a fraction of a search for each.
+/// The rows that an index or a join names, where they lie side by side in their table, as those of an hour do under a serial key: a
+/// cursor that goes along takes a fraction of a search for each.
 ///
-/// Whether they do is tried, ever more rarely while they do not. The cursor remembers nothing of what it reads.
+/// Whether they do is tried, ever more rarely while they do not. Only the rows that it gives count as read. The cursor is impatient,
+/// so a key that it lacks may be there all the same.
 final class NeighbourRows {
   /// Fewer are not worth a trial.
   static let leastRows = 48
@@ -35,6 +36,12 @@ final class NeighbourRows {
 
   /// The row of a key, until the next call; nil where it must be searched for.
   func row(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bytes? {
+    guard let row = try find(key, transaction) else { return nil }
+    try sqlErrors { () throws(TransactionError) in unsafe try transaction.countAsRead(key.buffer) }
+    return row
+  }
+
+  private func find(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bytes? {
     if cursor == nil {
       left -= 1
       if left == 1 { before = key.array }
@@ -44,6 +51,7 @@ final class NeighbourRows {
     while let cursor {
       let count = rows.count
       if position < count, order(position, key) == 0 { return take(position) }
+      if position > 0, order(position - 1, key) == 0 { return take(position - 1) }
       guard count == 0 || order(count - 1, key) < 0 else { return search(key) }
       guard credit > 0 else { break }
       let read = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: rows, withKeys: true) }

@@ -30,6 +30,8 @@ class TableSource: EvaluatingSource {
   /// What it asks the store for: see LongRows.swift.
   final let abridged: AbridgedReading
   fileprivate final var longRows: LongRows?
+  /// What it has spent on finding rows by their keys, as the planner counts; whoever wants to know resets it.
+  @safe @exclusivity(unchecked) final var effort = 0.0
   /// The cursor that rows come from, if they are not fetched by their keys.
   var rowCursor: TransactionCursor? { nil }
 
@@ -203,6 +205,9 @@ final class PointSource: TableSource {
   @exclusivity(unchecked) private var rowKey = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var isDone = false
   private let isPrimaryKey: Bool
+  /// The rows that were fetched since it was closed.
+  @safe @exclusivity(unchecked) private var fetchCount = 0
+  private var neighbours: NeighbourRows?
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
     isPrimaryKey = plan.path.index == nil
@@ -218,13 +223,33 @@ final class PointSource: TableSource {
     guard unsafe !isDone else { return false }
     unsafe isDone = true
     guard unsafe try bounds.pointKey(frame, &context, &key) else { return false }
-    if isPrimaryKey { return try fetch(unsafe key.bytes) }
+    if isPrimaryKey { return try read(unsafe key.bytes) }
+    effort += Planner.Cost.point
     guard
       let entry = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.bytes.buffer) })
     else { return false }
     unsafe try IndexEntry.rowKey(Bytes(entry), key: key.bytes, table: plan.scan.table.storage, into: &rowKey)
-    return try fetch(unsafe rowKey.bytes)
+    return try read(unsafe rowKey.bytes)
   }
+
+  @inline(__always)
+  private func read(_ key: Bytes) throws(SQLError) -> Bool {
+    fetchCount &+= 1
+    if fetchCount > NeighbourRows.leastRows, let row = try neighbour(key) {
+      return try accept(fetched: row, under: key)
+    }
+    effort += Planner.Cost.point
+    return try fetch(key)
+  }
+
+  /// Where a join's other side comes in the order of these keys, the two are merged. Nil where the row must be searched for.
+  @inline(never)
+  private func neighbour(_ key: Bytes) throws(SQLError) -> Bytes? {
+    if neighbours == nil, plan.scan.asOf == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
+    return unsafe try neighbours?.row(key, transaction)
+  }
+
+  override func close() { (fetchCount, neighbours) = (0, nil) }
 }
 
 /// The rows of some primary keys, in their order.
@@ -494,7 +519,7 @@ final class IndexScanSource: TableSource {
           return true
         }
         try IndexEntry.rowKey(entry, key: key, table: plan.scan.table.storage, into: &rowKey)
-        guard try readRow(place, isRemembered: cursor.isRemembering) else { continue }
+        guard try readRow(place) else { continue }
         if keySlot >= 0 { frame[keySlot] = Value(arena.copy(rowKey.bytes)) }
         return true
       }
@@ -503,13 +528,14 @@ final class IndexScanSource: TableSource {
   }
 
   /// Puts the row under `rowKey`, of the entry at `place`, into the frame; false if the filter does not let it pass.
-  private func readRow(_ place: Int, isRemembered: Bool) throws(SQLError) -> Bool {
+  private func readRow(_ place: Int) throws(SQLError) -> Bool {
     fetchCount += 1
     // A few rows for each key of a short list end before a trial has paid.
-    if fetchCount > NeighbourRows.leastRows &+ 4 &* min(nextRange &- 1, NeighbourRows.leastRows), !isRemembered {
+    if fetchCount > NeighbourRows.leastRows &+ 4 &* min(nextRange &- 1, NeighbourRows.leastRows) {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
       if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
     }
+    effort += Planner.Cost.fetch
     // A filter on entries is not tried ahead, since it may fail: it is expected to go on as it has.
     let end = unsafe entryFilter == nil ? rowCount : min(rowCount, place &+ passedInARow / 2)
     let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, transaction, abridged) {

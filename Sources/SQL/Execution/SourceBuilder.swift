@@ -25,6 +25,8 @@ struct SourceBuilder {
     return builder
   }
 
+  private func adaptive(_ scan: TableSource) -> RowSource { sample == nil ? HashedLookupSource(scan) ?? scan : scan }
+
   private func make(_ node: PlanNode) throws(SQLError) -> RowSource {
     try StackGuard.check()
     func source(of input: PlanNode, _ place: Int = 0) throws(SQLError) -> RowSource {
@@ -38,17 +40,19 @@ struct SourceBuilder {
         return unsafe try IdentitySource(state, plan, identities, transaction: state.transaction)
       }
       if plan.path.isKeyList { return unsafe try KeyListSource(state, plan, transaction: state.transaction) }
-      if plan.path.isPoint { return unsafe try PointSource(state, plan, transaction: state.transaction) }
+      if plan.path.isPoint { return unsafe adaptive(try PointSource(state, plan, transaction: state.transaction)) }
       if let skips = plan.path.skips {
         return unsafe try SkipScanSource(state, plan, skips, transaction: state.transaction)
       }
       if plan.path.nearest != nil { return unsafe try NearestSource(state, plan, transaction: state.transaction) }
       if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
-      if plan.path.index != nil { return unsafe try IndexScanSource(state, plan, transaction: state.transaction) }
+      if plan.path.index != nil {
+        return unsafe adaptive(try IndexScanSource(state, plan, transaction: state.transaction))
+      }
       let scan = unsafe try TableScanSource(state, plan, transaction: state.transaction)
       scan.blocks = sample
       scan.sift(by: joinKeys)
-      return scan
+      return adaptive(scan)
     case .members(let plan):
       var inputs: [RowSource] = []
       for part in plan.parts { inputs.append(try source(of: part.plan, inputs.count)) }

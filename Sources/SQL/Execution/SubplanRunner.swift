@@ -87,7 +87,7 @@ final class SubplanRunner {
       leave(source)
       isKnown = true
       return Value(exists)
-    case .scalar: return try row(&context)[0]
+    case .scalar: return try scalar(&context)
     case .column: return try column(Int(arguments[0].int), &context)
     case .array: return try array(&context)
     case .quantified(let comparisons, let all, let negated):
@@ -109,25 +109,36 @@ final class SubplanRunner {
     return values[place]
   }
 
+  private func scalar(_ context: inout EvaluationContext) throws(SQLError) -> Value {
+    if planned.isConstant { return try row(&context)[0] }
+    var value = Value.null
+    try readRow(into: context.arena) { if $0 == 0 { value = $1 } }
+    return value
+  }
+
   /// The values of the one row; nulls if there is none.
   private func row(_ context: inout EvaluationContext) throws(SQLError) -> [Value] {
     if planned.isConstant, let constant { return constant }
+    var values = [Value](repeating: .null, count: planned.columns.count)
+    try readRow(into: planned.isConstant ? resultArena : context.arena) { values[$0] = $1 }
+    if planned.isConstant { constant = values }
+    return values
+  }
+
+  @inline(__always)
+  private func readRow(into arena: Arena, _ take: (Int, Value) -> Void) throws(SQLError) {
     let source = try prepare()
     try source.open()
-    var values = [Value](repeating: .null, count: columns.count)
     if try source.next() {
-      let arena = planned.isConstant ? resultArena : context.arena
       evaluator.arena.reset()
       for index in columns.indices {
-        values[index] = unsafe try columns[index].value(state.frame, &evaluator.context).copied(into: arena)
+        take(index, unsafe try columns[index].value(state.frame, &evaluator.context).copied(into: arena))
       }
       if try source.next() {
         throw SQLError(.cardinalityViolation, "more than one row returned by a subquery used as an expression")
       }
     }
     leave(source)
-    if planned.isConstant { constant = values }
-    return values
   }
 
   private func array(_ context: inout EvaluationContext) throws(SQLError) -> Value {

@@ -31,7 +31,7 @@ final class Planner {
   /// `enable_memoize`.
   var mayMemoize = true
   var workMemoryBytes = 0
-  /// A serializable transaction searches for each row that an index names, wherever it lies.
+  /// A serializable transaction remembers each row that an index names, which costs about as much as to search for it.
   var takesNeighbours = true
   var rowsRead = RowsRead.all
   var cursorFraction = 1.0

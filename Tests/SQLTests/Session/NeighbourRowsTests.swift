@@ -27,4 +27,23 @@ import Testing
       }
     }
   }
+
+  /// Both queries read the even rows.
+  @Test(
+    arguments: [
+      "SELECT sum((SELECT n FROM t WHERE id = i)) FROM generate_series(2, 600, 2) i",
+      "SELECT n FROM t WHERE place > 0 ORDER BY place LIMIT (SELECT 300)",
+    ], [500, 501])
+  func onlyRowsThatAreAskedForConflict(_ query: String, changed: Int) throws {
+    let test = try TestSQL()
+    let (a, b) = (test.session(), test.session())
+    _ = a.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, place int, n int); CREATE INDEX ON t (place); CREATE TABLE mark ();
+      INSERT INTO t SELECT id, id * (1 - id % 2), 0 FROM generate_series(1, 5000) id; ANALYZE
+      """)
+    _ = a.lines("BEGIN ISOLATION LEVEL SERIALIZABLE; \(query); INSERT INTO mark DEFAULT VALUES")
+    _ = b.lines("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE mark; UPDATE t SET n = 1 WHERE id = \(changed); COMMIT")
+    #expect(a.lines("COMMIT").first?.hasPrefix(changed == 500 ? "ERROR 40001" : "COMMIT") == true)
+  }
 }

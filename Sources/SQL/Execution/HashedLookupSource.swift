@@ -1,0 +1,204 @@
+internal import Syntax
+internal import Transactions
+internal import Values
+
+// A table that is searched by equalities for each row around it: in a join that keeps an order, in a correlated subquery, or
+// where the planner has expected few rows.
+//
+// How often it will be, no plan knows. So it is searched until that has cost as much as to read all of it; then all of it is
+// read into a hash table. Whichever would have been the better way, this takes about twice its time at most.
+//
+// 1. Nobody can tell: a key's rows come in the same order, and filters see only the rows that are asked for.
+// 2. Searching goes on where the table is too large for memory, and where the transaction's conflicts depend on what it reads.
+
+/// See the head of the file.
+final class HashedLookupSource: RowSource {
+  private static let leastEffort = 256 * Planner.Cost.point
+  private static let costOfRow = 1 + Planner.Cost.hashBuild
+
+  private let lookup: TableSource
+  private let costOfOpening: Double
+  /// At which effort it is next considered.
+  private var dueEffort = HashedLookupSource.leastEffort
+  private var table: HashedTable?
+  private var hashedRows: Int?
+
+  /// Nil unless the table is searched by nothing but equalities, and by values of other rows.
+  init?(_ lookup: TableSource) {
+    let path = lookup.plan.path
+    let readsRows = path.equal.contains {
+      if case .equal(let value) = $0 { value.contains(\.isColumn) } else { false }
+    }
+    guard readsRows, path.equal.allSatisfy(\.isSingle), path.lower == nil, path.upper == nil, path.overlapped == nil
+    else { return nil }
+    self.lookup = lookup
+    // A cursor that goes from range to range is quicker than a new one.
+    costOfOpening = path.isPoint ? 0 : Planner.Cost.point
+    super.init(lookup.state)
+  }
+
+  override func open() throws(SQLError) {
+    if lookup.effort >= dueEffort { try consider() }
+    if let table { return try table.open() }
+    lookup.effort += costOfOpening
+    try lookup.open()
+  }
+
+  private func consider() throws(SQLError) {
+    guard unsafe !state.transaction.isMindfulOfReads,
+      let known = state.services.statistics.find(lookup.plan.scan.table.storage)
+    else { return dueEffort *= 2 }
+    dueEffort = known.rows * Self.costOfRow
+    guard lookup.effort >= dueEffort else { return }
+    dueEffort = .infinity
+    guard state.services.setting("enable_memoize") != "off", let made = try HashedTable(lookup, known),
+      // Statistics do not know what the transaction itself has added.
+      try made.fill(expected: known.rows, atMost: 2 * lookup.effort / Self.costOfRow)
+    else { return }
+    lookup.close()
+    (table, hashedRows) = (made, made.count)
+  }
+
+  override func next() throws(SQLError) -> Bool {
+    if let table { try table.next() } else { try lookup.next() }
+  }
+
+  override func skip(_ count: Int64) throws(SQLError) -> Int64 { try (table ?? lookup).skip(count) }
+  override var isCountable: Bool { table == nil && lookup.isCountable }
+  override func countRows() throws(SQLError) -> Int { try lookup.countRows() }
+
+  override func close() {
+    lookup.close()
+    (table, dueEffort, lookup.effort) = (nil, Self.leastEffort, 0)
+  }
+
+  override var told: [String] { lookup.told + (hashedRows.map { ["Hashed Rows: \($0)"] } ?? []) }
+}
+
+/// Gives what a lookup would, of rows in memory.
+private final class HashedTable: RowSource {
+  private struct Key {
+    let value: CompiledExpression
+    let order: ValueOrder
+  }
+  /// Its context evaluates the expressions: one made now would share registers with whatever is being evaluated.
+  private let lookup: TableSource
+  private let whole: TableSource
+  private let keys: [Key]
+  private let filters: [CompiledExpression]
+  /// The keys' come first.
+  private let slots: [FrameSlot]
+  private let store: RowStore
+  private var chains = HashChains()
+  private let sought: ValueBuffer
+  private var link: Int32 = 0
+
+  /// Nil where reading all would give a key's rows in another order, or other rows, or long ones.
+  init?(_ lookup: TableSource, _ known: TableStatistics) throws(SQLError) {
+    let (scan, path, state) = (lookup.plan.scan, lookup.plan.path, lookup.state)
+    // Partitions would each take the memory that is meant for one table.
+    guard scan.asOf == nil, !scan.isMember, let index = path.index ?? scan.table.searchablePrimary,
+      path.equal.count <= index.keys.count,
+      path.index == nil || path.isIndexOnly || index.predicate == nil && path.equal.count == index.keys.count
+    else { return nil }
+    var (keys, places) = ([Key](), [Int]())
+    for case (.equal(let value), let key) in zip(path.equal, index.keys) {
+      guard let column = key.column, key.keyColumn.isComparable, let order = ValueOrder(key.type.id),
+        order == ValueOrder(value.type.id)
+      else { return nil }
+      keys.append(Key(value: try CompiledExpression(value), order: order))
+      places.append(column - 1)
+    }
+    let early = lookup.plan.entryFilter
+    let tested = early?.columnsUsed.filter(scan.columnSlots.contains).map { $0 - scan.base } ?? []
+    places += Set(tested + lookup.filterPlaces + lookup.otherPlaces).subtracting(places).sorted()
+    guard places.allSatisfy({ known.sample.cut($0, of: scan.table).sizeBytes == 0 }) else { return nil }
+    slots = places.map { scan.base + $0 } + [scan.keySlot].compactMap(\.self)
+    let all = ScanPlan(
+      scan: scan,
+      path: AccessPath(index: path.isIndexOnly ? index : nil, reverse: path.reverse, isIndexOnly: path.isIndexOnly),
+      filterPlaces: [], otherPlaces: Set(places).sorted(), needed: SlotSet(slots))
+    whole =
+      path.isIndexOnly
+      ? unsafe try IndexScanSource(state, all, transaction: state.transaction)
+      : unsafe try TableScanSource(state, all, transaction: state.transaction)
+    let first = try early.map { (test) throws(SQLError) in try CompiledExpression(test, asCondition: true) }
+    filters = [first, lookup.filter].compactMap(\.self)
+    (self.lookup, self.keys) = (lookup, keys)
+    store = RowStore(width: slots.count, limitBytes: state.services.workMemoryBytes)
+    sought = ValueBuffer(keys.count)
+    super.init(state)
+  }
+
+  var count: Int { store.count }
+
+  /// False if the rows are too many, or too large.
+  func fill(expected: Double, atMost most: Double) throws(SQLError) -> Bool {
+    defer { whole.close() }
+    try whole.open()
+    var hashes: [UInt32] = []
+    var left = Int(min(most, Double(HashedNumbers.most)))
+    while try whole.next() {
+      left -= 1
+      guard left > 0 else { return false }
+      guard let hash = hash({ frame[slots[$0]] }) else { continue }
+      store.append(frame, slots)
+      hashes.append(hash)
+      guard store.isCheckDue else { continue }
+      // The first rows tell what all will take.
+      let sizeBytes = Double(store.usedBytes + 16 * count) * max(1, expected / Double(max(count, 4096)))
+      if RowStore.isTooMuch(Int(min(sizeBytes, 1e15)), store.limitBytes) { return false }
+    }
+    chains = try HashChains(hashes, self)
+    return true
+  }
+
+  /// Nil where a value is null, which equals nothing.
+  @inline(__always)
+  private func hash<E>(_ value: (Int) throws(E) -> Value) throws(E) -> UInt32? {
+    var hash: UInt64 = 0
+    for place in keys.indices {
+      let value = try value(place)
+      if value.isNull { return nil }
+      hash = ValueOrder.mix(hash ^ keys[place].order.hash(value))
+    }
+    return UInt32(truncatingIfNeeded: hash)
+  }
+
+  override func open() throws(SQLError) {
+    try lookup.begin()
+    let hash = try hash { (place) throws(SQLError) in
+      sought[place] = unsafe try keys[place].value.value(frame, &lookup.context)
+      return sought[place]
+    }
+    link = hash.map { chains[$0] } ?? 0
+    passOthers()
+    // What was computed goes with the arena, and what was read with the row around.
+    if link != 0 { for place in keys.indices { sought[place] = store.value(Int(link) - 1, place) } }
+  }
+
+  /// Moves along the chain to a row of the key that is sought.
+  @inline(__always)
+  private func passOthers() {
+    while link != 0, !keys.indices.allSatisfy({ keys[$0].order.equal(store.value(Int(link) - 1, $0), sought[$0]) }) {
+      link = chains.following[Int(link) - 1]
+    }
+  }
+
+  override func next() throws(SQLError) -> Bool {
+    while link != 0 {
+      try tick()
+      store.load(Int(link) - 1, frame, slots)
+      link = chains.following[Int(link) - 1]
+      passOthers()
+      if try filters.isEmpty ? true : passes() { return true }
+    }
+    return false
+  }
+
+  private func passes() throws(SQLError) -> Bool {
+    lookup.arena.reset()
+    for filter in filters where unsafe try !filter.holds(frame, &lookup.context) { return false }
+    return true
+  }
+}
