@@ -58,11 +58,11 @@ extension Binder {
     if let search = table.search, let first = old.popFirst() {
       let row = try chosen(search.columns, "search", columns, step)
       if search.isBreadthFirst {
-        let depth = try resolver.operatorCall("+", first, .constant(.int(1), .int8), at: nil)
+        let depth = try resolver.builtInCall("+", first, .constant(.int(1), .int8), at: nil)
         _ = old.popFirst()
         result += [depth, TypedExpression(.row([depth] + row), .record)]
       } else {
-        result.append(try resolver.operatorCall("||", first, record(row), at: nil))
+        result.append(try resolver.builtInCall("||", first, record(row), at: nil))
       }
     }
     guard let cycle = table.cycle, let mark = old.popFirst(), let path = old.popFirst() else { return (result, nil) }
@@ -71,8 +71,8 @@ extension Binder {
     let isMet = try resolver.quantified(row, "=", path, all: false, at: nil)
     result.append(
       try resolver.cases(operand: nil, [(condition: isMet, result: values[0])], otherwise: values[1], at: nil))
-    result.append(try resolver.operatorCall("||", path, row, at: nil))
-    return (result, try resolver.operatorCall("<>", mark, values[0], at: nil))
+    result.append(try resolver.builtInCall("||", path, row, at: nil))
+    return (result, try resolver.builtInCall("<>", mark, values[0], at: nil))
   }
 
   private func record(_ parts: [TypedExpression]) -> TypedExpression { TypedExpression(.row(parts), .record) }

@@ -38,12 +38,7 @@ extension Binder {
     case .fieldStar:
       throw SQLError(.featureNotSupported, "row expansion via \"*\" is not supported here", position: position)
     case .subscripted(let base, let subscripts): return try subscripted(base, subscripts, scope, clause, at: position)
-    case .unary(let op, let operand):
-      try check(op, at: position)
-      if op.symbol == "+" || op.symbol == "-", case .number(let text) = operand.kind {
-        return try number(op.symbol == "-" ? "-" + text : text, at: position)
-      }
-      return noted(try resolver.operatorCall(op.symbol, nil, try bind(operand, scope, clause), at: position))
+    case .unary(let op, let operand): return try unary(op, operand, scope, clause, at: position)
     case .binary(let op, let left, let right): return try binary(op, left, right, scope, clause, at: position)
     case .and(let parts): return try resolver.and(try bind(parts, scope, clause), at: position)
     case .or(let parts): return try resolver.or(try bind(parts, scope, clause), at: position)
@@ -208,42 +203,74 @@ extension Binder {
 
   // MARK: Operators
 
-  private func check(_ op: Syntax.OperatorName, at position: Int?) throws(SQLError) {
-    guard op.schema.isEmpty || op.schema == ["pg_catalog"] || isOwn(op) else {
+  /// Stored texts do not tell the schemas of their operators, so they see all, also while they are defined. What keeps a new
+  /// operator from changing them is `DefinitionRunner.add(sign:)`.
+  func followPathForOperators() {
+    resolver.operatorScope = { [weak self] in
+      guard let self else { return .builtIn }
+      return isStored || meanings != nil ? .everywhere : isInternal ? .builtIn : .path(searchPath)
+    }
+  }
+
+  /// Where the schema of `OPERATOR(public.<~>)` says to choose; nil without one.
+  private func operators(of op: Syntax.OperatorName, at position: Int?) throws(SQLError) -> OperatorScope? {
+    guard let name = op.schema.last else { return nil }
+    if op.schema == ["pg_catalog"] { return .builtIn }
+    let schema = catalog.schema(named: name)?.id
+    if catalog.signs.contains(where: { $0.kind == .operator && $0.name == op.symbol && $0.schema == schema }) {
+      try checkSchema(Syntax.QualifiedName([name, op.symbol]))
+      return .schema(name)
+    }
+    guard
+      catalog.extensions.contains(where: {
+        $0.schema == schema && $0.operators.contains { $0.symbol.text == op.symbol }
+      })
+    else {
       throw SQLError(
         .undefinedFunction, "operator does not exist: \((op.schema + [op.symbol]).joined(separator: "."))",
         position: position)
     }
+    return .builtIn
   }
 
-  /// Whether a schema of the user's has such an operator, as dumps of PostgreSQL name it: `OPERATOR(public.<~>)`.
-  private func isOwn(_ op: Syntax.OperatorName) -> Bool {
-    guard let name = op.schema.last, let schema = catalog.schema(named: name)?.id else { return false }
-    return catalog.signs.contains { $0.kind == .operator && $0.name == op.symbol && $0.schema == schema }
-      || catalog.extensions.contains { item in
-        item.schema == schema && item.operators.contains { $0.symbol.text == op.symbol }
-      }
+  private func unary(
+    _ op: Syntax.OperatorName, _ operand: Syntax.Expression, _ scope: Scope, _ clause: Clause, at position: Int?
+  ) throws(SQLError) -> TypedExpression {
+    let operators = try operators(of: op, at: position)
+    if op.symbol == "+" || op.symbol == "-", case .number(let text) = operand.kind {
+      return try number(op.symbol == "-" ? "-" + text : text, at: position)
+    }
+    let value = try bind(operand, scope, clause)
+    return try resolver.choosing(in: operators) { () throws(SQLError) in
+      noted(try resolver.operatorCall(op.symbol, nil, value, at: position))
+    }
   }
 
   private func binary(
     _ op: Syntax.OperatorName, _ left: Syntax.Expression, _ right: Syntax.Expression, _ scope: Scope,
     _ clause: Clause, at position: Int?
   ) throws(SQLError) -> TypedExpression {
-    try check(op, at: position)
+    let operators = try operators(of: op, at: position)
+    func compare(_ a: [TypedExpression], _ b: [TypedExpression]) throws(SQLError) -> TypedExpression {
+      try resolver.choosing(in: operators) { () throws(SQLError) in
+        try resolver.rowCompare(op.symbol, a, b, at: position)
+      }
+    }
     if case .row(let a, _) = left.kind {
       if case .row(let b, _) = right.kind {
-        return try resolver.rowCompare(
-          op.symbol, try bind(expandingRows(a, scope, clause), scope, clause),
-          try bind(expandingRows(b, scope, clause), scope, clause), at: position)
+        return try compare(
+          try bind(expandingRows(a, scope, clause), scope, clause),
+          try bind(expandingRows(b, scope, clause), scope, clause))
       }
       if case .subquery(let query) = right.kind {
         let values = try rowSubquery(query, count: a.count, scope, clause, at: position)
-        return try resolver.rowCompare(op.symbol, try bind(a, scope, clause), values, at: position)
+        return try compare(try bind(a, scope, clause), values)
       }
     }
-    return noted(
-      try resolver.operatorCall(
-        op.symbol, try bind(left, scope, clause), try bind(right, scope, clause), at: position))
+    let (a, b) = (try bind(left, scope, clause), try bind(right, scope, clause))
+    return try resolver.choosing(in: operators) { () throws(SQLError) in
+      noted(try resolver.operatorCall(op.symbol, a, b, at: position))
+    }
   }
 
   private func like(
@@ -348,9 +375,10 @@ extension Binder {
     _ quantified: Syntax.Quantified, _ scope: Scope, _ clause: Clause, at position: Int?
   ) throws(SQLError) -> TypedExpression {
     let name: String
+    var operators: OperatorScope?
     switch quantified.comparison {
     case .op(let op):
-      try check(op, at: position)
+      operators = try self.operators(of: op, at: position)
       name = op.symbol
     case .like(.like, let negated): name = negated ? "!~~" : "~~"
     case .like(.ilike, let negated): name = negated ? "!~~*" : "~~*"
@@ -360,11 +388,13 @@ extension Binder {
     switch quantified.source {
     case .query(let query):
       return try quantifiedQuery(
-        quantified.left, name, all: quantified.quantifier == .all, query, negated: false, scope, clause, at: position)
+        quantified.left, name, in: operators, all: quantified.quantifier == .all, query, negated: false, scope, clause,
+        at: position)
     case .array(let array):
-      return try resolver.quantified(
-        try bind(quantified.left, scope, clause), name, try bind(array, scope, clause),
-        all: quantified.quantifier == .all, at: position)
+      let (left, right) = (try bind(quantified.left, scope, clause), try bind(array, scope, clause))
+      return try resolver.choosing(in: operators) { () throws(SQLError) in
+        try resolver.quantified(left, name, right, all: quantified.quantifier == .all, at: position)
+      }
     }
   }
 

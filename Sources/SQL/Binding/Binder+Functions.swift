@@ -383,7 +383,7 @@ extension Binder {
     let distance = try resolver.coerce(bound, to: offset, .implicit)
     // What precedes in descending order is greater.
     let symbol = isPreceding != order[0].descending ? "-" : "+"
-    return (key, try resolver.operatorCall(symbol, key, distance, at: position))
+    return (key, try resolver.builtInCall(symbol, key, distance, at: position))
   }
 
   private func orderedSet(

@@ -47,10 +47,10 @@ extension Binder {
       return try place(TypedExpression(.aggregate(call), .int8, at: position))
     }
     func plusOne(_ count: TypedExpression) throws(SQLError) -> TypedExpression {
-      try resolver.operatorCall("+", count, .constant(.int(1), .int8), at: position)
+      try resolver.builtInCall("+", count, .constant(.int(1), .int8), at: position)
     }
     func ratio(_ part: TypedExpression, _ whole: TypedExpression) throws(SQLError) -> TypedExpression {
-      try resolver.operatorCall(
+      try resolver.builtInCall(
         "/", try resolver.coerce(part, to: .float8, .explicit), try resolver.coerce(whole, to: .float8, .explicit),
         at: position)
     }
@@ -86,7 +86,7 @@ extension Binder {
       }
       let ordered = try resolver.and([
         isNull(0, negated: true), isNull(1, negated: true),
-        try resolver.operatorCall(key.descending ? ">" : "<", pair[0], pair[1], at: given.position),
+        try resolver.builtInCall(key.descending ? ">" : "<", pair[0], pair[1], at: given.position),
       ])
       let byNull = key.nullsFirst ? [isNull(0), isNull(1, negated: true)] : [isNull(0, negated: true), isNull(1)]
       let same = try resolver.isDistinct(pair[0], pair[1], negated: true, at: given.position)

@@ -40,7 +40,7 @@ extension Binder {
 
 extension VariableNames {
   /// The arguments of a function in SQL: a column of the same name comes first.
-  fileprivate init(ofArguments routine: RoutineDescriptor) {
+  init(ofArguments routine: RoutineDescriptor) {
     preference = .column
     var named: [(name: String, slot: Int, type: SQLType)] = []
     for (slot, input) in routine.inputs.enumerated() where !input.name.isEmpty {

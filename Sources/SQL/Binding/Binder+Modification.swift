@@ -383,7 +383,7 @@ extension Binder {
     }
     var equalities: [TypedExpression] = []
     for (parameter, constant) in pairs {
-      equalities.append(try resolver.operatorCall("=", parameter, constant, at: nil))
+      equalities.append(try resolver.builtInCall("=", parameter, constant, at: nil))
     }
     guard let first = equalities.first else { return .constant(.bool(true), .bool) }
     return equalities.count == 1 ? first : TypedExpression(.and(equalities), .bool)

@@ -59,7 +59,8 @@ extension Binder {
 
   /// `x op ANY | ALL (SELECT …)` and `x [NOT] IN (SELECT …)`.
   func quantifiedQuery(
-    _ left: Syntax.Expression, _ name: String, all: Bool, _ query: Syntax.Query, negated: Bool, _ scope: Scope,
+    _ left: Syntax.Expression, _ name: String, in operators: OperatorScope? = nil, all: Bool, _ query: Syntax.Query,
+    negated: Bool, _ scope: Scope,
     _ clause: Clause, at position: Int?
   ) throws(SQLError) -> TypedExpression {
     var tests: [TypedExpression]
@@ -83,7 +84,9 @@ extension Binder {
     var comparisons: [ScalarFunction] = []
     for index in tests.indices {
       let column = bound.columns[index].expression
-      let test = try resolver.operatorCall(name, tests[index], column, at: position)
+      let test = try resolver.choosing(in: operators) { () throws(SQLError) in
+        try resolver.operatorCall(name, tests[index], column, at: position)
+      }
       guard case .call(let function, let operands) = test.node, operands.count == 2, test.type.id == .bool else {
         throw SQLError(.datatypeMismatch, "operator \(name) must return type boolean", position: position)
       }

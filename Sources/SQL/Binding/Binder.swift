@@ -85,6 +85,8 @@ package final class Binder {
   var routinesUsed: Set<ObjectID> = []
   /// Whether names are looked up as in what the catalog keeps: see Meanings.swift.
   var isStored = false
+  /// Whether the system has written the statement, as for a foreign key.
+  var isInternal = false
   /// If set, what the names in the statement's own text mean.
   var meanings: Meanings?
   /// Whether data-modifying common tables may stand here: only at the statement's top.
@@ -97,6 +99,7 @@ package final class Binder {
     self.catalog = catalog
     self.searchPath = searchPath
     resolver = Resolver(registry: registry, format: format, parameterTypes: parameterTypes)
+    if !catalog.signs.isEmpty { followPathForOperators() }
   }
 
   // MARK: Slots

@@ -34,6 +34,8 @@ struct Meanings {
   /// The schemas of relations and types.
   var schemas: [Int: String] = [:]
   var calls: [Int: Call] = [:]
+  /// Those of both that are written without their schemas, and what the text begins with there.
+  var plainNames: [Int: (schema: String, written: String)] = [:]
   /// What `*` and `t.*` in lists stand for.
   var stars: [Int: [[String]]] = [:]
   /// The columns by which NATURAL joins.
@@ -320,6 +322,7 @@ extension Binder {
       schema.id != .informationSchema, schema.id != .temporarySchema
     else { return }
     meanings?.schemas[name.position] = schema.name
+    if name.schema == nil { meanings?.plainNames[name.position] = (schema.name, SQLWriter.quoted(name.name)) }
   }
 
   /// Notes which function of the user's is called, and whether it may write, or read while the statement writes.
@@ -340,6 +343,9 @@ extension Binder {
     guard let routine = note(number, volatility), meanings != nil, call.name.position != 0,
       let schema = catalog.schema(routine.schema)
     else { return }
+    if call.name.schema == nil {
+      meanings?.plainNames[call.name.position] = (schema.name, SQLWriter.quoted(routine.name) + "(")
+    }
     let inputs = routine.inputs
     let casts = arguments.enumerated().map { index, argument -> Syntax.TypeName? in
       guard let parameter = index < inputs.count ? inputs[index] : inputs.last else { return nil }

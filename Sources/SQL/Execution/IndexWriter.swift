@@ -43,7 +43,7 @@ final class IndexWriter {
     self.places = places
     overlaps = try descriptor.exclusion.firstIndex(of: "&&").map { (place) throws(SQLError) in
       let type = descriptor.keys[place].type
-      let call = try binder.resolver.operatorCall("&&", .column(0, type), .column(1, type), at: nil)
+      let call = try binder.resolver.builtInCall("&&", .column(0, type), .column(1, type), at: nil)
       return try CompiledExpression(call, asCondition: true)
     }
     self.expressions = expressions

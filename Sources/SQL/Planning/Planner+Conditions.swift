@@ -111,7 +111,7 @@ extension Planner {
     default: return nil
     }
     guard let converted else { return nil }
-    return try? binder.resolver.operatorCall(comparison.symbol, column, converted, at: value.position)
+    return try? binder.resolver.builtInCall(comparison.symbol, column, converted, at: value.position)
   }
   /// Some thousand years to both sides: each of these days has a timestamp, in every zone.
   private static let nearDays: ClosedRange<Int64> = -1_700_000...1_700_000

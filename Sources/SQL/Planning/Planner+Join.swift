@@ -72,7 +72,7 @@ extension Planner {
             let order = ValueOrder(column.type.id), order.isTransitive, order == ValueOrder(other.type.id),
             order == ValueOrder(value.type.id)
           else { continue }
-          return (try? binder.resolver.operatorCall("=", column, value, at: condition.position)) ?? condition
+          return (try? binder.resolver.builtInCall("=", column, value, at: condition.position)) ?? condition
         }
         return condition
       }

@@ -90,7 +90,7 @@ extension Planner {
   private func compared(
     _ left: TypedExpression, _ comparison: Intrinsic.Comparison, _ right: TypedExpression, at position: Int?
   ) -> TypedExpression? {
-    let call = try? binder.resolver.operatorCall(comparison.symbol, left, right, at: position)
+    let call = try? binder.resolver.builtInCall(comparison.symbol, left, right, at: position)
     return call?.comparison?.0 == comparison ? call : nil
   }
 }

@@ -216,7 +216,7 @@ extension FunctionRegistry {
     for left in 0...optional { add(routine, key, Array(types.dropLast(left)), nil, columns) }
   }
 
-  /// An operator or a cast of the user's. It is there whatever the search path is.
+  /// An operator or a cast of the user's.
   fileprivate mutating func add(_ sign: RoutineDescriptor, _ catalog: CatalogSnapshot, _ builtin: FunctionRegistry) {
     guard let body = SignBody(sign) else { return }
     let types = sign.parameters.map(\.type.id)
@@ -242,7 +242,7 @@ extension FunctionRegistry {
       add(
         Operator(
           sign.name, types.count == 2 ? types[0] : nil, right, function, commutator: body.commutator,
-          negator: body.negator, defined: sign.id))
+          negator: body.negator, defined: (sign.id, catalog.schema(sign.schema)?.name ?? "")))
     }
   }
 

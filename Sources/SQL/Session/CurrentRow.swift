@@ -96,14 +96,14 @@ extension Binder {
       guard let identity = try systemColumn("ctid", of: item, clause, at: position) else {
         throw SQLError(.featureNotSupported, "WHERE CURRENT OF is not supported for this relation", position: position)
       }
-      return try resolver.operatorCall("=", identity, key(0, identity.type), at: position)
+      return try resolver.builtInCall("=", identity, key(0, identity.type), at: position)
     }
     var conditions: [TypedExpression] = []
     for (place, number) in columns.enumerated() {
       guard let column = item.columns.first(where: { $0.number == number }) else { continue }
       note(column)
       conditions.append(
-        try resolver.operatorCall("=", column.expression, key(place, column.expression.type), at: position))
+        try resolver.builtInCall("=", column.expression, key(place, column.expression.type), at: position))
     }
     return try resolver.and(conditions, at: position)
   }

@@ -296,6 +296,7 @@ extension SQLSession {
       prepared.hasOldTypes = prepared.parameterTypes != prepared.givenTypes
     }
     binder.resolver.allowsParameters = !prepared.isSimple
+    binder.isInternal = prepared.isInternal
     binder.variables = prepared.variables
     binder.transitions = prepared.transitions
     binder.allowInlinedQueries()

@@ -175,6 +175,7 @@ extension SQLParser {
         options.returned = try parseExpression()
       case .begin where peek().keyword == .atomic:
         guard options.body == nil, options.returned == nil else { throw duplicateBody(position) }
+        options.atomicPosition = position
         options.body = try parseAtomicBody()
         options.language = options.language ?? Name("sql")
       default: return options

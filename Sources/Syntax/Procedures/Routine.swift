@@ -41,6 +41,9 @@ extension Syntax {
     @SourcePosition package var bodyPosition: Int = 0
     /// `RETURN expression`, of the standard.
     package var returned: Expression?
+    /// Where `BEGIN ATOMIC` stands, whose statements `body` has.
+    @SourcePosition package var atomicPosition: Int = 0
+    package var isStandard: Bool { returned != nil || atomicPosition != 0 }
   }
 
   package struct CreateRoutine: Hashable, Sendable {

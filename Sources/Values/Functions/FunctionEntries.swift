@@ -248,12 +248,12 @@ package final class Operator: Sendable {
   /// The operator that means the same with the operands exchanged, and the one that means the opposite.
   package let commutator: String?
   package let negator: String?
-  /// pg_operator.oid of one that CREATE OPERATOR has made.
-  let defined: ObjectID?
+  /// pg_operator.oid and the schema of one that CREATE OPERATOR has made.
+  let defined: (id: ObjectID, schema: String)?
 
   package init(
     _ name: String, _ left: TypeID?, _ right: TypeID, _ function: ScalarFunction, commutator: String? = nil,
-    negator: String? = nil, defined: ObjectID? = nil
+    negator: String? = nil, defined: (id: ObjectID, schema: String)? = nil
   ) {
     self.name = name
     self.left = left

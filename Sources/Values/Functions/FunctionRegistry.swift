@@ -54,6 +54,9 @@ package struct FunctionRegistry: Sendable {
   /// All that a name means where a database has functions of it.
   package var defined: (@Sendable (String) -> Overloads?)?
 
+  /// The names of the operators that CREATE OPERATOR has made.
+  private(set) var definedSigns: Set<String> = []
+
   /// Of these very operators and casts.
   private(set) var choices = OperatorChoices()
 
@@ -64,6 +67,7 @@ package struct FunctionRegistry: Sendable {
   package mutating func add(_ function: AggregateFunction) { aggregates[function.name, default: []].append(function) }
   package mutating func add(_ entry: Operator) {
     operators[entry.name, default: []].append(entry)
+    if entry.defined != nil { definedSigns.insert(entry.name) }
     choices = OperatorChoices()
   }
   package mutating func add(_ cast: CastEntry) {

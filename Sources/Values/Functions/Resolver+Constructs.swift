@@ -233,12 +233,12 @@ extension Resolver {
   ) throws(SQLError) -> TypedExpression {
     if base.type.id == .jsonb {
       var value = base
-      for index in indexes { value = try operatorCall("->", value, index, at: position) }
+      for index in indexes { value = try builtInCall("->", value, index, at: position) }
       return value
     }
     if base.type.id == .hstore {
       guard indexes.count == 1 else { throw TextPairs.severalSubscripts(at: position) }
-      return try operatorCall("->", base, try coerce(indexes[0], to: .text, .assignment), at: position)
+      return try builtInCall("->", base, try coerce(indexes[0], to: .text, .assignment), at: position)
     }
     if let part = Geometry.part(of: base.type.id), indexes.count == 1 {
       let index = try coerce(indexes[0], to: .int4, .assignment)

@@ -41,6 +41,9 @@ package final class Resolver {
   package var named: ((String, TypeID) -> UInt32?)?
   /// Told of each operator of the user's that is chosen, also where it is not written: for IN, BETWEEN, USING.
   package var onOperator: ((ObjectID) -> Void)?
+  /// Asked where users have operators of a sign; without it none of theirs is chosen.
+  package var operatorScope: (() -> OperatorScope)?
+  var namedScope: OperatorScope?
   /// What the operands at these places were taken for, where someone asks.
   package var coercions: [Int: (source: TypeID, target: TypeID)]?
 
@@ -243,7 +246,7 @@ package final class Resolver {
     _ name: String, _ left: SQLType?, _ right: SQLType, at position: Int?
   ) throws(SQLError) -> Operator {
     let entry = try chooseOperator(name, left, right, at: position)
-    if let defined = entry.defined { onOperator?(defined) }
+    if let defined = entry.defined { onOperator?(defined.id) }
     return entry
   }
 
@@ -256,7 +259,10 @@ package final class Resolver {
     if let known = l {
       if known == .unknown, r != .unknown { l = r } else if r == .unknown, known != .unknown { r = known }
     }
-    if let exact = registry.exactOperator(name, l, r) { return exact }
+    var entries = registry.operators[name] ?? []
+    let isScoped = registry.definedSigns.contains(name)
+    if isScoped { entries = (namedScope ?? operatorScope?() ?? .builtIn).visible(entries) }
+    if let exact = entries.first(where: { $0.left == l && $0.right == r }) { return exact }
     // NULL || array and '{3}' || array join two arrays: PostgreSQL's last rule, which says that both are of one type.
     if name == "||", let known = left, (known.id == .unknown) != (right.id == .unknown),
       (known.id == .unknown ? right : known).id.element != nil,
@@ -265,10 +271,10 @@ package final class Resolver {
       return both
     }
     let key = OperatorChoices.Key(name: name, left: left?.id, right: right.id)
-    if let known = registry.choices.find(key) { return known }
+    if !isScoped, let known = registry.choices.find(key) { return known }
     let actual = left.map { [$0.id, right.id] } ?? [right.id]
     var candidates: [Candidate] = []
-    for entry in registry.operators[name] ?? [] {
+    for entry in entries {
       if let entryLeft = entry.left, left != nil {
         candidates.append(Candidate(types: [entryLeft, entry.right], function: nil, entry: entry, isExpanded: false))
       } else if entry.left == nil, left == nil {
@@ -279,7 +285,7 @@ package final class Resolver {
     switch choose(candidates, actual) {
     case .one(let index):
       let entry = candidates[index].entry!
-      registry.choices.keep(entry, for: key)
+      if !isScoped { registry.choices.keep(entry, for: key) }
       return entry
     case .several:
       throw SQLError(

@@ -136,6 +136,11 @@ extension QueryChange {
       copy.parts[name.parts.count - 2] = new
       return copy
     }
+    func moved(_ sign: Syntax.OperatorName) -> Syntax.OperatorName {
+      var copy = sign
+      if sign.schema.last == old { copy.schema = [new] }
+      return copy
+    }
     self.init(
       name: renamed,
       expression: { node in
@@ -150,6 +155,11 @@ extension QueryChange {
         case .function(var call):
           call.name = renamed(call.name)
           copy.kind = .function(call)
+        case .unary(let sign, let operand): copy.kind = .unary(moved(sign), operand)
+        case .binary(let sign, let left, let right): copy.kind = .binary(moved(sign), left, right)
+        case .quantified(var test):
+          if case .op(let sign) = test.comparison { test.comparison = .op(moved(sign)) }
+          copy.kind = .quantified(test)
         default: break
         }
         return copy.renamingRelations(renamed)

@@ -67,6 +67,7 @@ extension DefinitionRunner {
     }
     try describeResult(create, &routine)
     try apply(options, to: &routine)
+    if options.isStandard { try fixNames(in: &routine) }
     return routine
   }
 

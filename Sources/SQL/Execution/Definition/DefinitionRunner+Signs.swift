@@ -7,12 +7,12 @@ extension DefinitionRunner {
     let symbol = create.name.symbol
     let schema = try lastingSchema(for: Syntax.QualifiedName(create.name.schema + [symbol]), kinds: "operators")
     let rights = try session.rights()
-    // It is chosen wherever its types fit best, and its function then runs with the rights of whoever wrote `a = b`.
+    // Stored texts choose it wherever its types fit best, and its function then runs with the rights of whoever uses them.
     let shared = try catalog().schema(named: "public")
     guard rights.isSuperuser || shared.map({ rights.privileges(onSchema: $0.id).contains(.create) }) == true else {
       throw SQLError(
         .insufficientPrivilege, "permission denied to create operator \(symbol)",
-        detail: "An operator applies in all schemas, whatever the search path is.",
+        detail: "In views, policies and constraints an operator applies whatever the search path is.",
         hint: "Have a role create it that has the CREATE privilege on schema public.")
     }
     var types: [SQLType] = []
@@ -67,10 +67,10 @@ extension DefinitionRunner {
     return (reference(function), result)
   }
 
-  private func find(_ symbol: String, _ types: [SQLType], in schema: ObjectID? = nil) -> RoutineDescriptor? {
+  private func find(_ symbol: String, _ types: [SQLType], in schema: ObjectID?) -> RoutineDescriptor? {
     (try? catalog())?.signs.first {
       $0.kind == .operator && $0.name == symbol && $0.parameters.map(\.type.id) == types.map(\.id)
-        && (schema == nil || $0.schema == schema)
+        && $0.schema == schema
     }
   }
 
@@ -148,7 +148,10 @@ extension DefinitionRunner {
       case .operator(let name, let left, let right):
         var types: [SQLType] = []
         for type in [left, right] { if let type { types.append(try TypeBinding.type(type).unmodified) } }
-        found = find(name.symbol, types)
+        let (catalog, path) = (
+          try catalog(), name.schema.isEmpty ? try session.usableSearchPath() : name.schema.suffix(1)
+        )
+        found = path.compactMap { find(name.symbol, types, in: catalog.schema(named: $0)?.id) }.first
         let shown =
           (types.count == 2 ? [types[0].description] : []) + [name.symbol, types[types.count - 1].description]
         missing = SQLError(.undefinedFunction, "operator does not exist: \(shown.joined(separator: " "))")
