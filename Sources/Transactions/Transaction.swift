@@ -251,9 +251,14 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   package var isMindfulOfReads: Bool { unsafe remembersReads && !footprint.isLost }
 
   /// What `get` would remember, for a key that a cursor has answered which remembers nothing.
-  package func countAsRead(_ key: UnsafeRawBufferPointer) throws(TransactionError) {
-    guard isMindfulOfReads, case .nothing = unsafe try own(key, asOf: view) else { return }
-    unsafe footprint.addPoint(key)
+  ///
+  /// - Returns: false where the answer is out of date: such a cursor does not keep the snapshot from moving.
+  package func countAsRead(_ key: UnsafeRawBufferPointer, by cursor: TransactionCursor) throws(TransactionError) -> Bool
+  {
+    guard isMindfulOfReads else { return true }
+    guard try cursor.snapshot == currentSnapshot() else { return false }
+    if case .nothing = unsafe try own(key, asOf: view) { unsafe footprint.addPoint(key) }
+    return true
   }
 
   /// What the transaction itself says of `key`, up to the operation `view`; nil: all.

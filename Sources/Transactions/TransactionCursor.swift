@@ -51,6 +51,7 @@ package final class TransactionCursor {
   private var memory: UsedMemory?
   private var current = Source.none
   private var isAtEnd = false
+  private var isPaused = false
   /// Where the interval that is being passed over began, if not at the range's end.
   private var passedFrom: [UInt8]?
 
@@ -489,13 +490,15 @@ package final class TransactionCursor {
   }
 
   /// Begins anew with another range, as a new cursor would, for a fraction of what one costs. False where it takes a new one:
-  /// this one remembers what it passes over, or the transaction is over or has written to the range.
+  /// this one remembers what it passes over and does not `pause`, or the transaction is over or has written to the range.
   package func move(to other: KeyRange) throws(TransactionError) -> Bool {
-    guard isOpen, !mergesOwn, !isRemembering, transaction.state == .active,
+    guard isOpen, !mergesOwn, !isRemembering || isPaused, transaction.state == .active,
       try transaction.currentSnapshot() == hold.version, !(transaction.staged?.touches(other) ?? false)
     else { return false }
     transaction.settle()
     guard unsafe !transaction.writes.touches(other), engineCursor.move(to: other) else { return false }
+    if isRemembering { unsafe transaction.openCursors.append(Unmanaged.passUnretained(self)) }
+    isPaused = false
     range = other
     passedFrom = nil
     current = .none
@@ -547,17 +550,24 @@ package final class TransactionCursor {
     if let start { unsafe start.withUnsafeBytes { unsafe add($0) } } else { unsafe add(empty) }
   }
 
-  /// Ends the use; dropping the cursor does too.
-  package func close() {
-    guard isOpen else { return }
-    isOpen = false
+  /// Ends the range where it stands. For its transaction it is as if closed, until it is moved.
+  package func pause() {
+    guard !isPaused else { return }
     if !isAtEnd { notePassed() }
+    (isAtEnd, isPaused) = (true, true)
     if unsafe transaction.remembersReads && isRemembered {
       let me = unsafe Unmanaged.passUnretained(self).toOpaque()
       if let index = unsafe transaction.openCursors.lastIndex(where: { unsafe $0.toOpaque() == me }) {
         unsafe transaction.openCursors.remove(at: index)
       }
     }
+  }
+
+  /// Ends the use; dropping the cursor does too.
+  package func close() {
+    guard isOpen else { return }
+    isOpen = false
+    pause()
     if mergesOwn { unsafe transaction.writes.closeCursor(sequence) }
     memory = nil
     staged = nil

@@ -174,3 +174,17 @@ SELECT id, code, made, spent FROM visit ORDER BY spent, id OFFSET 99995;
 
 -- 48 for each row, a count among few others that no index finds
 SELECT sum((SELECT count(*) FROM visit WHERE spent < 10 AND guest % 200 < t.id)) FROM tariff t WHERE id < 30;
+
+-- 49 a cursor over an ordered join, read to its end
+BEGIN;
+DECLARE export CURSOR FOR SELECT v.id, w.code FROM visit v JOIN visit w ON w.id = v.guest ORDER BY v.id;
+MOVE ALL IN export;
+COMMIT;
+
+-- 50 a correlated sum over rows that an index names
+SELECT sum((SELECT sum(spent) FROM visit WHERE guest = v.id)) FROM visit v;
+
+-- 51 the same at serializable
+BEGIN ISOLATION LEVEL SERIALIZABLE;
+SELECT sum((SELECT sum(spent) FROM visit WHERE guest = v.id)) FROM visit v WHERE id <= 20000;
+COMMIT;

@@ -34,6 +34,7 @@ protocol StatementServices: AnyObject {
   func rowsChanged(_ storage: ObjectID, by count: Int)
   /// What may be kept in memory by one operator, in bytes.
   var workMemoryBytes: Int { get }
+  func rights() throws(SQLError) -> Rights
   func setting(_ name: String) -> String?
   /// Counts the changes of settings.
   var settingsGeneration: UInt64 { get }
@@ -415,6 +416,7 @@ class EvaluatingSource: RowSource {
   @exclusivity(unchecked) private var settingsGeneration = UInt64.max
   /// How often it was opened in this execution.
   @exclusivity(unchecked) private var openings = 0
+  final var isFirstOpening: Bool { unsafe openings < 2 }
 
   override init(_ state: ExecutionState) {
     unsafe context = state.context(arena)
@@ -423,7 +425,7 @@ class EvaluatingSource: RowSource {
 
   /// Lets go of an input that has given its last row. Where the source is opened time and again, for each row around it, the
   /// input's cursors go on from where they are.
-  final func finish(_ input: RowSource) { if unsafe openings < 2 { input.close() } }
+  final func finish(_ input: RowSource) { if isFirstOpening { input.close() } }
 
   /// Takes over the settings of a new execution.
   @inline(__always)

@@ -22,6 +22,7 @@ final class HashedLookupSource: RowSource {
   private var dueEffort = HashedLookupSource.leastEffort
   private var table: HashedTable?
   private var hashedRows: Int?
+  private var generation = -1
 
   /// Nil unless the table is searched by nothing but equalities, and by values of other rows.
   init?(_ lookup: TableSource) {
@@ -32,14 +33,19 @@ final class HashedLookupSource: RowSource {
     guard readsRows, path.equal.allSatisfy(\.isSingle), path.lower == nil, path.upper == nil, path.overlapped == nil
     else { return nil }
     self.lookup = lookup
-    // A cursor that goes from range to range is quicker than a new one.
-    costOfOpening = path.isPoint ? 0 : Planner.Cost.point
+    costOfOpening = path.isPoint ? 0 : Planner.Cost.seek
     super.init(lookup.state)
   }
 
   override func open() throws(SQLError) {
-    if lookup.effort >= dueEffort { try consider() }
     if let table { return try table.open() }
+    if unsafe generation != state.generation {
+      (generation, dueEffort, lookup.effort) = (unsafe state.generation, Self.leastEffort, 0)
+    }
+    if lookup.effort >= dueEffort {
+      try consider()
+      if let table { return try table.open() }
+    }
     lookup.effort += costOfOpening
     try lookup.open()
   }
@@ -57,6 +63,8 @@ final class HashedLookupSource: RowSource {
     else { return }
     lookup.close()
     (table, hashedRows) = (made, made.count)
+    // A recursion closes it after each round.
+    state.steady.add(self)
   }
 
   override func next() throws(SQLError) -> Bool {
@@ -69,7 +77,7 @@ final class HashedLookupSource: RowSource {
 
   override func close() {
     lookup.close()
-    (table, dueEffort, lookup.effort) = (nil, Self.leastEffort, 0)
+    if table != nil, !state.steady.contains(self) { table = nil }
   }
 
   override var told: [String] { lookup.told + (hashedRows.map { ["Hashed Rows: \($0)"] } ?? []) }
@@ -77,14 +85,14 @@ final class HashedLookupSource: RowSource {
 
 /// Gives what a lookup would, of rows in memory.
 private final class HashedTable: RowSource {
-  private struct Key {
-    let value: CompiledExpression
-    let order: ValueOrder
-  }
   /// Its context evaluates the expressions: one made now would share registers with whatever is being evaluated.
   private let lookup: TableSource
   private let whole: TableSource
-  private let keys: [Key]
+  private let keys: [CompiledExpression]
+  private let orders: [ValueOrder]
+  /// Where the keys lie, if there is nothing at all to evaluate; else empty.
+  private let plainKeys: [FrameSlot]
+  private let isUnique: Bool
   private let filters: [CompiledExpression]
   /// The keys' come first.
   private let slots: [FrameSlot]
@@ -101,12 +109,13 @@ private final class HashedTable: RowSource {
       path.equal.count <= index.keys.count,
       path.index == nil || path.isIndexOnly || index.predicate == nil && path.equal.count == index.keys.count
     else { return nil }
-    var (keys, places) = ([Key](), [Int]())
+    var (keys, orders, places) = ([CompiledExpression](), [ValueOrder](), [Int]())
     for case (.equal(let value), let key) in zip(path.equal, index.keys) {
       guard let column = key.column, key.keyColumn.isComparable, let order = ValueOrder(key.type.id),
         order == ValueOrder(value.type.id)
       else { return nil }
-      keys.append(Key(value: try CompiledExpression(value), order: order))
+      keys.append(try CompiledExpression(value))
+      orders.append(order)
       places.append(column - 1)
     }
     let early = lookup.plan.entryFilter
@@ -124,7 +133,8 @@ private final class HashedTable: RowSource {
       : unsafe try TableScanSource(state, all, transaction: state.transaction)
     let first = try early.map { (test) throws(SQLError) in try CompiledExpression(test, asCondition: true) }
     filters = [first, lookup.filter].compactMap(\.self)
-    (self.lookup, self.keys) = (lookup, keys)
+    plainKeys = filters.isEmpty && keys.allSatisfy { $0.column != nil } ? keys.compactMap(\.column) : []
+    (self.lookup, self.keys, self.orders, isUnique) = (lookup, keys, orders, path.isPoint)
     store = RowStore(width: slots.count, limitBytes: state.services.workMemoryBytes)
     sought = ValueBuffer(keys.count)
     super.init(state)
@@ -155,23 +165,24 @@ private final class HashedTable: RowSource {
 
   /// Nil where a value is null, which equals nothing.
   @inline(__always)
-  private func hash<E>(_ value: (Int) throws(E) -> Value) throws(E) -> UInt32? {
+  private func hash(_ value: (Int) -> Value) -> UInt32? {
     var hash: UInt64 = 0
     for place in keys.indices {
-      let value = try value(place)
+      let value = value(place)
       if value.isNull { return nil }
-      hash = ValueOrder.mix(hash ^ keys[place].order.hash(value))
+      hash = ValueOrder.mix(hash ^ orders[place].hash(value))
     }
     return UInt32(truncatingIfNeeded: hash)
   }
 
   override func open() throws(SQLError) {
-    try lookup.begin()
-    let hash = try hash { (place) throws(SQLError) in
-      sought[place] = unsafe try keys[place].value.value(frame, &lookup.context)
-      return sought[place]
+    if plainKeys.isEmpty {
+      try lookup.begin()
+      unsafe try keys.evaluate(frame, &lookup.context, into: sought)
+    } else {
+      for place in plainKeys.indices { sought[place] = frame[plainKeys[place]] }
     }
-    link = hash.map { chains[$0] } ?? 0
+    link = if let hash = hash({ sought[$0] }) { chains[hash] } else { 0 }
     passOthers()
     // What was computed goes with the arena, and what was read with the row around.
     if link != 0 { for place in keys.indices { sought[place] = store.value(Int(link) - 1, place) } }
@@ -180,8 +191,13 @@ private final class HashedTable: RowSource {
   /// Moves along the chain to a row of the key that is sought.
   @inline(__always)
   private func passOthers() {
-    while link != 0, !keys.indices.allSatisfy({ keys[$0].order.equal(store.value(Int(link) - 1, $0), sought[$0]) }) {
-      link = chains.following[Int(link) - 1]
+    var place = 0
+    while link != 0, place < orders.count {
+      if orders[place].equal(store.value(Int(link) - 1, place), sought[place]) {
+        place += 1
+      } else {
+        (link, place) = (chains.following[Int(link) - 1], 0)
+      }
     }
   }
 
@@ -189,7 +205,7 @@ private final class HashedTable: RowSource {
     while link != 0 {
       try tick()
       store.load(Int(link) - 1, frame, slots)
-      link = chains.following[Int(link) - 1]
+      link = isUnique ? 0 : chains.following[Int(link) - 1]
       passOthers()
       if try filters.isEmpty ? true : passes() { return true }
     }

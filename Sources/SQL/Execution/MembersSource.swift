@@ -10,6 +10,8 @@ class MembersSource: EvaluatingSource {
   private final let pruners: [PartitionPruner]
   /// The places of the members that are read.
   fileprivate final var left: [Int] = []
+  /// Those that it was opened with before, for other rows around it: they may have been left at their first row.
+  private final var earlier: Set<Int> = []
 
   init(_ state: ExecutionState, _ plan: MembersPlan, _ inputs: [RowSource]) throws(SQLError) {
     self.plan = plan
@@ -27,6 +29,7 @@ class MembersSource: EvaluatingSource {
       return
     }
     arena.reset()
+    if !isFirstOpening { earlier.formUnion(left) }
     var places: [Set<Int>] = []
     for pruner in pruners { places.append(unsafe try pruner.places(frame, &context)) }
     left = inputs.indices.filter { part in
@@ -41,7 +44,11 @@ class MembersSource: EvaluatingSource {
   }
   override var told: [String] { removed.isEmpty ? [] : ["Subplans Removed: \(removed.count)"] }
 
-  override func close() { for place in left { inputs[place].close() } }
+  override func close() {
+    for place in left { inputs[place].close() }
+    for place in earlier { inputs[place].close() }
+    earlier = []
+  }
 }
 
 /// One member after another.

@@ -36,9 +36,12 @@ final class NeighbourRows {
 
   /// The row of a key, until the next call; nil where it must be searched for.
   func row(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bytes? {
-    guard let row = try find(key, transaction) else { return nil }
-    try sqlErrors { () throws(TransactionError) in unsafe try transaction.countAsRead(key.buffer) }
-    return row
+    guard let row = try find(key, transaction), let cursor else { return nil }
+    if try sqlErrors({ () throws(TransactionError) in unsafe try transaction.countAsRead(key.buffer, by: cursor) }) {
+      return row
+    }
+    giveUp()
+    return nil
   }
 
   private func find(_ key: Bytes, _ transaction: Transaction) throws(SQLError) -> Bytes? {

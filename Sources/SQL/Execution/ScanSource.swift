@@ -187,8 +187,9 @@ struct ScanCursor {
   mutating func rest(isLast: Bool) {
     guard let cursor = current else { return }
     current = nil
-    // What is remembered is told at once.
-    if isLast || cursor.isRemembering { cursor.close() } else { idle = cursor }
+    guard !isLast else { return cursor.close() }
+    if cursor.isRemembering { cursor.pause() }
+    idle = cursor
   }
 
   mutating func close() {

@@ -424,6 +424,7 @@ final class JoinPlanner {
       mayRepeat: !isOne && mayRepeatKeys(a, leaf, join))
     var node = loop(join, a.node, kept?.node ?? one, b.slots)
     node.cost += max(a.node.rows, 1) * (cost(of: one, leaf, from: a.set) - one.cost)
+    if isMerged(one, with: a.node) { node.cost -= a.node.rows * (Planner.Cost.point - 2 * Planner.Cost.neighbour) }
     if !isOne { node.fanOut = fanOut(a, leaf, join) }
     // Where there can be a hash table, that is the safer way: it costs the same however many values there turn out to be.
     if let kept, !join.conditions.contains(where: { $0.equated != nil }) {
@@ -431,6 +432,15 @@ final class JoinPlanner {
       node.cost -= (asked - kept.misses) * max(0, one.cost - hit)
     }
     return node
+  }
+
+  /// Whether `outer` asks for most of a table's rows, in the order of their keys: see `NeighbourRows`.
+  private func isMerged(_ one: PlanNode, with outer: PlanNode) -> Bool {
+    guard planner.takesNeighbours, outer.rows > Planner.Cost.leastRows, case .scan(let plan) = one.kind,
+      plan.path.isPoint,
+      plan.path.index == nil, plan.path.equal.count == 1, case .equal(let key) = plan.path.equal[0]
+    else { return false }
+    return outer.order.first?.expression.isSame(as: key) == true && planner.rows(plan.scan.table) <= 2 * outer.rows
   }
 
   /// What a lookup costs for one row of `others`. A film that is reached by its words is likely to have many, and then more parts

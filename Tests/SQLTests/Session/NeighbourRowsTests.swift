@@ -28,10 +28,43 @@ import Testing
     }
   }
 
-  /// Both queries read the even rows.
+  @Test func noPartitionKeepsRowsForTheNextStatement() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE p (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);
+      CREATE TABLE low PARTITION OF p FOR VALUES FROM (0) TO (300); CREATE TABLE high PARTITION OF p DEFAULT;
+      INSERT INTO p SELECT generate_series(1, 600), 0; SET plan_cache_mode = force_generic_plan
+      """)
+    _ = session.lines("PREPARE q AS SELECT sum((SELECT n FROM p WHERE id = i LIMIT 1)) FROM generate_series(1, 301) i")
+    for round in 0...2 {
+      #expect(session.lines("EXECUTE q") == ["sum", "\(301 * round)"])
+      _ = session.lines("UPDATE p SET n = n + 1")
+    }
+  }
+
+  @Test(arguments: ["REPEATABLE READ", "SERIALIZABLE"])
+  func rowsFollowASnapshotThatMoves(_ level: String) throws {
+    let test = try TestSQL()
+    let (a, b) = (test.session(), test.session())
+    _ = a.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT generate_series(1, 9000), 0;
+      CREATE TABLE copy (LIKE t INCLUDING ALL); INSERT INTO copy VALUES (100, 0); ANALYZE
+      """)
+    _ = a.lines("BEGIN ISOLATION LEVEL \(level); SELECT FROM t WHERE id = 0")
+    _ = b.lines("DELETE FROM copy; UPDATE t SET n = 1 WHERE id = 150")
+    let copying =
+      "INSERT INTO copy SELECT t.* FROM generate_series(1, 200) i, LATERAL (SELECT * FROM t WHERE id = i LIMIT 1) t"
+    #expect(a.lines("\(copying); SELECT sum(n) FROM copy") == ["INSERT 0 200", "sum", "1"])
+  }
+
+  /// The queries read the even rows.
   @Test(
     arguments: [
       "SELECT sum((SELECT n FROM t WHERE id = i)) FROM generate_series(2, 600, 2) i",
+      "SELECT sum((SELECT n FROM t WHERE id >= i ORDER BY id LIMIT 1)) FROM generate_series(2, 600, 2) i",
+      "SELECT sum((SELECT sum(n) FROM t WHERE id BETWEEN i AND i)) FROM generate_series(2, 600, 2) i",
       "SELECT n FROM t WHERE place > 0 ORDER BY place LIMIT (SELECT 300)",
     ], [500, 501])
   func onlyRowsThatAreAskedForConflict(_ query: String, changed: Int) throws {
