@@ -160,10 +160,8 @@ extension Binder {
       let (row, rowsOf) = (target.item.row, target.item.rowsOf)
       target.item = try item(name, shown, target.item.columns, simple.source.alias)
       (target.item.row, target.item.rowsOf) = (row, rowsOf)
-      // Who only adds rows reads nothing of the table.
-      let owner = rights
-      if !reads { rights = nil }
-      defer { rights = owner }
+      // Who only adds rows reads nothing of the table. Subqueries read other rows, and need their rights.
+      for place in target.item.columns.indices where !reads { target.item.columns[place].table = nil }
       let scope = Scope(parent: nil)
       scope.namespace = Namespace(items: [target.item], columns: target.item.columns)
       let outputs = try targets(simple.select.targets, scope, .select)

@@ -91,7 +91,9 @@ extension Binder {
     if name.parts.count == 1, let id = scope.commonTable(name.name) {
       return try common(try unshared(id), name, reference.alias)
     }
-    if name.parts.count == 1, let rows = transitions[name.name] { return try transition(rows, name, reference.alias) }
+    if name.parts.count == 1, !isStored, let rows = transitions[name.name] {
+      return try transition(rows, name, reference.alias)
+    }
     let relation = try relation(name)
     if reference.asOf != nil {
       guard case .table = relation else {

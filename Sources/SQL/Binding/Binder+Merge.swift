@@ -90,7 +90,9 @@ extension Binder {
     _ clause: Syntax.Merge.Clause, _ merge: Syntax.Merge, _ target: ChangeTarget, _ scope: Scope
   ) throws(SQLError) -> BoundMerge.Action {
     switch clause.action {
-    case .nothing: return .nothing
+    case .nothing:
+      use(target) { use, _ in use.isRead = true }
+      return .nothing
     case .delete:
       use(target) { use, _ in use.required.insert(.delete) }
       return .delete

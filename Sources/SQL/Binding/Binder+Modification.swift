@@ -321,6 +321,10 @@ extension Binder {
         .syntaxError, "ON CONFLICT DO UPDATE requires inference specification or constraint name",
         hint: "For example, ON CONFLICT (column_name).", position: place(conflict.position))
     }
+    if !target.isView {
+      let compared = table.indexes.filter { bound.arbiters?.contains($0.id) == true }.flatMap(\.keys)
+      use(.table(table)) { $0.selected.formUnion(compared.compactMap(\.column)) }
+    }
     scope.namespace.items.append(try self.excluded(target, at: excluded))
     bound.update = BoundUpdate(assignments: try self.assignments(assignments, target, scope, .insert))
     if let condition {

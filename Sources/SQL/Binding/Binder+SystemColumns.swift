@@ -97,6 +97,12 @@ extension Binder {
       // It has the primary key in it, which a view that is written through may hide.
       if let table = item.rowsOf.flatMap({ catalog.tables[$0] }) {
         use(.table(table)) { $0.selected.formUnion(table.primaryKeyColumns) }
+        for member in item.isOnly || rights?.isSuperuser != false ? [] : catalog.descendants(of: table) {
+          for number in member.primaryKeyColumns {
+            let shared = table.column(named: member.column(number).name)
+            use(.table(shared == nil ? member : table)) { $0.selected.insert(shared?.number ?? number) }
+          }
+        }
       } else if !row.hasRowNumber {
         return nil
       }

@@ -141,20 +141,42 @@ package struct AccessList: Hashable, Sendable {
   }
 
   /// Takes rights back, or only the right to grant them.
-  ///
-  /// - Returns: what the grantee may no longer grant: what he had granted is to be looked at.
   mutating func revoke(
     _ privileges: Privileges, from grantee: ObjectID?, by grantor: ObjectID, optionOnly: Bool
-  ) -> Privileges {
-    guard let index = entries.firstIndex(where: { $0.grantee == grantee && $0.grantor == grantor }) else { return [] }
-    let lost = entries[index].grantable.intersection(privileges)
+  ) {
+    guard let index = entries.firstIndex(where: { $0.grantee == grantee && $0.grantor == grantor }) else { return }
     entries[index].grantable.subtract(privileges)
     if !optionOnly { entries[index].privileges.subtract(privileges) }
     if entries[index].privileges.isEmpty { entries.remove(at: index) }
-    return lost
+  }
+
+  /// What rests on no chain of grants from the owner: a role's grants to itself, or in a circle, keep nothing alive.
+  func unfounded(owner: ObjectID, _ catalog: CatalogSnapshot) -> [AccessEntry] {
+    var founded = AccessList(entries: entries.filter { $0.grantor == owner })
+    var open = entries.filter { $0.grantor != owner }
+    var hasGrown = true
+    while hasGrown {
+      hasGrown = false
+      for (place, entry) in open.enumerated() {
+        let roles = catalog.role(entry.grantor).map { catalog.memberships($0, inheritedOnly: true) }
+        let held = entry.privileges.intersection(founded.grantable(by: roles ?? []))
+        if held.isEmpty { continue }
+        founded.grant(entry.grantable.intersection(held), to: entry.grantee, by: entry.grantor, grantable: true)
+        open[place].privileges.subtract(held)
+        hasGrown = true
+      }
+    }
+    return open.filter { !$0.privileges.isEmpty }
+  }
+
+  mutating func remove(_ gone: [AccessEntry]) {
+    for entry in gone { revoke(entry.privileges, from: entry.grantee, by: entry.grantor, optionOnly: false) }
   }
 
   // MARK: As stored and as shown
+
+  /// An object keeps its empty list: without one PUBLIC has its initial rights again.
+  func stored(under key: AccessKey) -> AccessList? { entries.isEmpty && key != .object(key.object) ? nil : self }
 
   func encoded() -> [UInt8] {
     var w = CatalogWriter()

@@ -30,8 +30,12 @@ package struct KeyPlace: Hashable, Sendable {
 /// Names keys by one catalog.
 package struct KeyNames: Sendable {
   private let catalog: CatalogSnapshot?
+  /// Is told no keys that it may not read; nil: all.
+  private let reader: Rights?
 
-  package init(_ catalog: CatalogSnapshot?) { self.catalog = catalog }
+  package init(_ catalog: CatalogSnapshot?, for reader: Rights? = nil) {
+    (self.catalog, self.reader) = (catalog, reader)
+  }
 
   /// `account (id) = (7)`.
   package func describe(_ range: KeyRange) -> String {
@@ -118,14 +122,19 @@ package struct KeyNames: Sendable {
       guard index != nil || table.storage == storage else { continue }
       let isRows = index == nil || index?.isPrimary == true
       let hasItems = index?.hasItems == true
+      let columns = ((index?.keys ?? []) + (table.primaryIndex?.keys ?? [])).map(\.column)
       let text =
-        index?.keys.contains { [.spans, .shapes, .values].contains($0.items) } == true
-        ? "entries" : hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
+        reader?.maySee(columns, of: table) == false
+        ? Self.hidden
+        : index?.keys.contains { [.spans, .shapes, .values].contains($0.items) } == true
+          ? "entries" : hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
       return KeyPlace(
         schema: schema(table.schema), table: table.name, index: isRows ? nil : index?.name, text: text)
     }
-    return KeyPlace(text: KeyNames.hexadecimal(range, isOne))
+    return KeyPlace(text: reader?.isSuperuser == false ? Self.hidden : KeyNames.hexadecimal(range, isOne))
   }
+
+  private static let hidden = "some rows"
 
   /// The entries of a GIN index: the word or text that they begin with.
   private static func items(_ range: KeyRange) -> String {

@@ -22,6 +22,10 @@ package enum PredefinedRole {
   ].map { RoleDescriptor(id: ObjectID($0), name: $1) }
 }
 
+extension RoleDescriptor {
+  var isPredefined: Bool { PredefinedRole.all.contains { $0.id == id } }
+}
+
 extension ObjectID {
   /// The one database: pg_database.oid.
   package static let database = ObjectID(5)
@@ -153,6 +157,19 @@ package struct Rights: Sendable {
       return system.columns.indices.contains(number - 1) && system.columns[number - 1].name != secret ? .select : []
     }
     return catalog.access[.column(relation, number)]?.privileges(of: roles) ?? []
+  }
+
+  /// Whether a message may tell what any row has in these columns; nil stands for an expression, which may read all.
+  func maySee(_ columns: [Int?], of table: TableDescriptor) -> Bool {
+    let family = [table] + (table.isPartition ? catalog.ancestors(of: table) : [])
+    guard family.allSatisfy({ catalog.rowSecurity(of: $0, for: self) == nil }) else { return false }
+    return family.contains { named in
+      privileges(on: .table(named)).contains(.select)
+        || columns.allSatisfy { number in
+          guard let number, let own = named.column(named: table.column(number).name) else { return false }
+          return privileges(onColumn: own.number, of: named.id).contains(.select)
+        }
+    }
   }
 
   static func denied(_ kind: String, _ name: String) -> SQLError {

@@ -139,14 +139,14 @@ struct ExclusionKeeper {
     guard let found else { throw IndexEntry.damaged() }
     let view = try RowView(found, layout: layout)
     for place in 0..<other.count { other[place] = try view.value(place, layout) }
-    let (own, existing) = (index.describe(row, table, &context), index.describe(other, table, &context))
+    let keys = [row, other].map { index.describe($0, table, &context).map { " " + $0 } ?? "" }
     let name = index.descriptor.name
     return SQLError(
       SQLState(rawValue: "23P01"),
       isBuilding
         ? "could not create exclusion constraint \"\(name)\""
         : "conflicting key value violates exclusion constraint \"\(name)\"",
-      detail: "Key \(own) conflicts with \(isBuilding ? "" : "existing ")key \(existing).", schema: schemaName,
+      detail: "Key\(keys[0]) conflicts with \(isBuilding ? "" : "existing ")key\(keys[1]).", schema: schemaName,
       table: table.name, constraint: name)
   }
 }

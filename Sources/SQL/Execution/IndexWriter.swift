@@ -130,7 +130,8 @@ final class IndexWriter {
   }
 
   /// `(a, b)=(1, 2)`.
-  func describe(_ row: ValueBuffer, _ table: TableDescriptor, _ context: inout EvaluationContext) -> String {
+  func describe(_ row: ValueBuffer, _ table: TableDescriptor, _ context: inout EvaluationContext) -> String? {
+    guard context.maySee(descriptor.keys.map(\.column), of: table) else { return nil }
     var names: [String] = []
     var values: [String] = []
     for (index, key) in descriptor.keys.enumerated() {

@@ -40,6 +40,13 @@ struct CompiledPolicies {
   }
 }
 
+extension EvaluationContext {
+  /// `Rights.maySee` of the current user.
+  func maySee(_ columns: [Int?], of table: TableDescriptor) -> Bool {
+    (try? ExecutionState.of(self).services.rights())?.maySee(columns, of: table) == true
+  }
+}
+
 extension SQLError {
   /// The error without the values that it tells: under policies they may be those of rows that the role cannot see.
   var withoutRows: SQLError {

@@ -110,8 +110,11 @@ final class TableWriter {
   /// The columns of a row as messages show them: in the order of the table that the statement names.
   var shownColumns: [ColumnDescriptor]
 
-  func failingRow(_ row: ValueBuffer, _ context: EvaluationContext) -> String {
-    let values = shownColumns.map { column in
+  func failingRow(_ row: ValueBuffer, _ context: EvaluationContext) -> String? {
+    let seen = shownColumns.filter { context.maySee([$0.number], of: table) }
+    guard !seen.isEmpty || shownColumns.isEmpty else { return nil }
+    let names = seen.count == shownColumns.count ? "" : "(\(seen.map(\.name).joined(separator: ", "))) = "
+    let values = seen.map { column in
       let text = TableWriter.text(row[column.place], column.type.id, context.format)
       let bytes = text.utf8
       guard var end = bytes.index(bytes.startIndex, offsetBy: 64, limitedBy: bytes.endIndex), end < bytes.endIndex
@@ -122,7 +125,7 @@ final class TableWriter {
       while bytes[end] & 0xC0 == 0x80 { end = bytes.index(before: end) }
       return String(text[..<end]) + "..."
     }
-    return "Failing row contains (\(values.joined(separator: ", ")))."
+    return "Failing row contains \(names)(\(values.joined(separator: ", ")))."
   }
 
   /// Fills in the generated columns of `row`: from the row that it replaces, where that has the same in what they are made of.
@@ -185,7 +188,8 @@ final class TableWriter {
   ) -> SQLError {
     SQLError(
       .uniqueViolation, "duplicate key value violates unique constraint \"\(index.descriptor.name)\"",
-      detail: "Key \(index.describe(row, table, &context)) already exists.", schema: schemaName, table: table.name,
+      detail: index.describe(row, table, &context).map { "Key \($0) already exists." }, schema: schemaName,
+      table: table.name,
       constraint: index.descriptor.name)
   }
 
@@ -326,7 +330,7 @@ final class TableWriter {
       if let found = unsafe found, let index = indexes.first(where: { $0.descriptor.id == descriptor.id }) {
         let view = try RowView(unsafe Bytes(found), layout: layout)
         for place in 0..<row.count { row[place] = try view.value(place, layout) }
-        detail = "Key \(index.describe(row, table, &context)) is duplicated."
+        detail = index.describe(row, table, &context).map { "Key \($0) is duplicated." } ?? "Duplicate keys exist."
       }
     } catch { return error }
     return SQLError(

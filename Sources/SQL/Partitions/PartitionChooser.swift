@@ -87,8 +87,9 @@ final class PartitionChooser {
     let names = (table.partitionKey?.parts ?? []).map { CatalogText.key($0, table, options: false) }
     return SQLError(
       .checkViolation, "no partition of relation \"\(table.name)\" found for row",
-      detail:
-        "Partition key of the failing row contains (\(names.joined(separator: ", "))) = (\(values.joined(separator: ", "))).",
+      detail: !context.maySee(table.partitionKey?.parts.map(\.column) ?? [], of: table)
+        ? nil
+        : "Partition key of the failing row contains (\(names.joined(separator: ", "))) = (\(values.joined(separator: ", "))).",
       schema: schemaName, table: table.name)
   }
 }

@@ -104,7 +104,7 @@ extension Activation {
       case "pg_context": text = "PL/pgSQL function \(program.title) line \(location.line) at \(location.phrase)"
       case "returned_sqlstate": text = error?.state.rawValue ?? ""
       case "message_text": text = error?.message ?? ""
-      case "pg_exception_detail": text = error?.detail ?? ""
+      case "pg_exception_detail": text = error.flatMap { session.explained($0).detail } ?? ""
       case "pg_exception_hint": text = error?.hint ?? ""
       case "pg_exception_context": text = error?.context.joined(separator: "\n") ?? ""
       case "column_name": text = error?.column ?? ""

@@ -34,6 +34,8 @@ struct RoutineState {
   var asides: [(transaction: Transaction, reads: Transaction.Aside)?] = []
   /// How many of them run with their owner's rights.
   var definers = 0
+  /// Whether an owner's code runs in another role's session: see `restricted(to:)`.
+  var isRestricted = false
   /// What the call under way has SET without LOCAL.
   var lastingSettings: Set<String> = []
   var cursorNumber = 0
@@ -82,7 +84,7 @@ extension SQLSession {
     return refreshEpoch()
   }
   private func isSeen(_ catalog: CatalogSnapshot) -> Bool {
-    guard let shared = localCatalog ?? catalogAtSnapshot?.catalog else { return false }
+    guard let shared = pastCatalog ?? localCatalog ?? catalogAtSnapshot?.catalog else { return false }
     return catalog === (hasTemporary ? seen(shared) : shared)
   }
 
@@ -332,7 +334,10 @@ extension SQLSession {
     if isDefiner { routines.definers += 1 }
     // What the function sets, its caller must be allowed to set; but for the owner's own name.
     for (name, value) in descriptor.settings where name != "role" || !isDefiner {
-      if name != "search_path" { _ = try authorize(name, value) }
+      if name != "search_path" {
+        try refuseOtherUser(name)
+        _ = try authorize(name, value)
+      }
       old.append((name, settings.value(name)))
       settings.set(name, value)
     }
@@ -345,19 +350,6 @@ extension SQLSession {
     let result = try inSnapshot(routine, body)
     hasEnded = true
     return result
-  }
-
-  /// Runs `body`, and the functions that it calls, with the rights of `owner` instead of the session's.
-  func acting<T>(as owner: ObjectID, _ body: () throws(SQLError) -> T) throws(SQLError) -> T {
-    let name = try catalog().role(owner)?.name ?? "none"
-    let old = settings.value("role")
-    routines.definers += 1
-    defer {
-      routines.definers -= 1
-      if let old { settings.set("role", old) } else { settings.reset("role") }
-    }
-    settings.set("role", name)
-    return try body()
   }
 
   /// Runs `body` with a schema before all others of the search path.

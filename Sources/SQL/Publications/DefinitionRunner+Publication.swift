@@ -69,7 +69,9 @@ extension DefinitionRunner {
         throw SQLError(.duplicateObject, "publication \"\(name.text)\" already exists")
       }
       publication.name = name.text
-    case .owner(let role): publication.owner = try find(role).id
+    case .owner(let role):
+      try mustBeMember(of: find(role))
+      publication.owner = try find(role).id
     case .create, .drop: break
     }
   }
@@ -98,6 +100,7 @@ extension DefinitionRunner {
         }
         for member in [table] + (try heirs(of: table, relation))
         where !publication.members.contains(where: { $0.table == member.id }) {
+          guard try session.rights().owns(member.owner) else { throw Rights.notOwner("table", member.name) }
           publication.members.append(
             PublicationDescriptor.Member(
               table: member.id, columns: try numbers(columns, member), condition: try stored(condition, member)))

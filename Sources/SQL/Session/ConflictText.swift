@@ -14,7 +14,7 @@ package import Transactions
 package struct ConflictText: Sendable {
   package let names: KeyNames
 
-  package init(_ catalog: CatalogSnapshot?) { names = KeyNames(catalog) }
+  package init(_ catalog: CatalogSnapshot?, for reader: Rights? = nil) { names = KeyNames(catalog, for: reader) }
 
   /// `transaction 13 of session 4`.
   package static func name(_ reference: TransactionReference) -> String {

@@ -104,11 +104,11 @@ extension SQLError {
   }
 
   /// The same error, its detail in the names of `catalog`.
-  package func explained(_ catalog: CatalogSnapshot?) -> SQLError {
+  package func explained(_ catalog: CatalogSnapshot?, for reader: Rights? = nil) -> SQLError {
     guard let conflict = conflict?.value as? ConflictCause else { return self }
     var error = self
     error.conflict = nil
-    let text = ConflictText(catalog)
+    let text = ConflictText(catalog, for: reader)
     let place: KeyRange
     switch conflict {
     case .serialization(let failure):

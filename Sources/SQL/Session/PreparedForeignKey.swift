@@ -28,8 +28,8 @@ final class PreparedForeignKey {
   /// Of the statements' parameters. The referenced column may be the wider one: its old values are compared whole, and its new
   /// ones are assigned, which fails where they do not fit.
   let parameterTypes: [SQLType]
-  /// Whether the table that refers has BEFORE triggers.
-  let hasEarlyTriggers: Bool
+  /// Whether an action may call functions that the owner of the table that refers has chosen.
+  let runsOwnersCode: Bool
   private let childRows: String
   /// For each column that is cast to be compared, the referenced type; empty if none is.
   private let castTypes: [TypeID?]
@@ -55,8 +55,10 @@ final class PreparedForeignKey {
     castTypes = cast.contains { $0 != nil } ? cast : []
     let own: [TypeID] = zip(types, cast).map { $1 ?? ($0 == .int2 || $0 == .int4 ? .int8 : $0) }
     parameterTypes = (own + referenced.map(\.type.id)).map { SQLType($0) }
-    hasEarlyTriggers = ([child] + (child.isPartitioned ? catalog.descendants(of: child) : [])).contains { holder in
-      catalog.triggers[holder.id]?.contains { $0.kind.contains(.before) } ?? false
+    let setsDefault = key.onDelete == .setDefault || key.onUpdate == .setDefault
+    runsOwnersCode = ([child] + (child.isPartitioned ? catalog.descendants(of: child) : [])).contains { holder in
+      holder.computesOnWrite || setsDefault
+        || catalog.triggers[holder.id]?.contains { $0.kind.contains(.before) } == true
     }
     childRows = catalog.ownRows(of: child)
     target =

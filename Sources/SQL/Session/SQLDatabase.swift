@@ -1,3 +1,4 @@
+internal import Encoding
 package import Platform
 internal import Synchronization
 package import Syntax
@@ -33,6 +34,8 @@ package final class SQLDatabase: Sendable {
   let outcomes: OutcomeStore
   /// The storages of temporary tables and indexes whose sessions are there.
   let temporaryStorages = Mutex<Set<ObjectID>>([])
+  /// By the sessions that hold them.
+  let exportedSnapshots = Mutex<[UInt64: [Version]]>([:])
   let catalogs = CatalogCache()
   let systemRows = SystemRowsCache()
   let slowStatements = SlowStatements()
@@ -140,8 +143,10 @@ package final class SQLDatabase: Sendable {
   package var leads: Bool { manager.leads }
 
   /// The definitions as this node has them.
-  package func newestCatalog() throws(SQLError) -> CatalogSnapshot {
-    var options = TransactionOptions(isReadOnly: true)
+  package func newestCatalog() throws(SQLError) -> CatalogSnapshot { try catalog(asOf: nil) }
+
+  func catalog(asOf version: Version?) throws(SQLError) -> CatalogSnapshot {
+    var options = TransactionOptions(isReadOnly: true, asOf: version)
     options.isLocal = true
     let transaction = try sqlErrors { () throws(TransactionError) in try manager.begin(options) }
     defer { transaction.rollback() }

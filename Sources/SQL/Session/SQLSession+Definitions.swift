@@ -64,6 +64,7 @@ extension SQLSession {
     }
     let catalogs = database.catalogs
     let catalog = try transaction.beneathWrites { () throws(SQLError) in try CatalogStore.load(transaction, catalogs) }
+    try requireSameUsers(in: catalogs.newest() ?? catalog)
     catalogAtSnapshot = (snapshot, catalog)
     return catalog
   }
@@ -71,7 +72,7 @@ extension SQLSession {
   /// The same with what the transaction has defined.
   func sharedCatalog() throws(SQLError) -> CatalogSnapshot {
     let committed = try committedCatalog()
-    guard var own = ownDefinitions else { return committed }
+    guard var own = ownDefinitions else { return pastCatalog ?? committed }
     if own.base.version != committed.version {
       own.move(to: committed)
       ownDefinitions = own

@@ -32,6 +32,9 @@ extension SQLSession {
     }
     if !advisoryLocks.held.isEmpty { throw SessionStays(reason: "it holds advisory locks of this node") }
     if hasTemporaryObjects { throw SessionStays(reason: "it has temporary tables, which no other session sees") }
+    if let catalog = database.catalogs.newest(), (try? requireSameUsers(in: catalog)) == nil {
+      throw SessionStays(reason: "another role has the name of its own now")
+    }
     var steps: [SessionReplay] = []
     var authorization: String?
     var role: String?

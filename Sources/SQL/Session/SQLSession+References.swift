@@ -73,14 +73,16 @@ extension SQLSession {
     var values: [Datum]
   }
 
+  /// `Key (a)=(1)`, or just `Key` for who may not read it.
   func describe(_ table: TableDescriptor, _ columns: [Int], _ values: [Datum]) -> String {
+    guard (try? rights())?.maySee(columns, of: table) == true else { return "Key" }
     let arena = Arena()
     defer { withExtendedLifetime(arena) {} }
     let names = columns.map { table.column($0).name }.joined(separator: ", ")
     let texts = zip(columns, values).map {
       TableWriter.text($1.value(in: arena), table.column($0).type.id, textFormat)
     }
-    return "(\(names))=(\(texts.joined(separator: ", ")))"
+    return "Key (\(names))=(\(texts.joined(separator: ", ")))"
   }
 
   /// The values must be a key of the referenced table, now and until the transaction ends.
@@ -110,7 +112,7 @@ extension SQLSession {
       "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"",
       detail: isMixed
         ? "MATCH FULL does not allow mixing of null and nonnull key values."
-        : "Key \(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
+        : "\(describe(table, key.columns, values)) is not present in table \"\(parent.name)\".",
       schema: try catalog().schema(table.schema)?.name, table: table.name, constraint: key.name)
   }
 
@@ -194,7 +196,7 @@ extension SQLSession {
           .foreignKeyViolation,
           "update or delete on table \"\(parent.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
           detail:
-            "Key \(describe(parent, key.referencedColumns, old)) is still referenced from table \"\(child.name)\".",
+            "\(describe(parent, key.referencedColumns, old)) is still referenced from table \"\(child.name)\".",
           schema: try catalog().schema(child.schema)?.name, table: child.name, constraint: key.name)
       }
     case .cascade, .setNull, .setDefault:
@@ -211,10 +213,10 @@ extension SQLSession {
     }
   }
 
-  /// Runs an action. Who sets it off need have no rights on the table: its BEFORE triggers run as its owner.
+  /// Runs an action. Who sets it off need have no rights on the table: its checks and BEFORE triggers run as its owner.
   private func act(_ text: String, _ values: [Datum], _ foreign: PreparedForeignKey) throws(SQLError) {
     func run() throws(SQLError) { _ = try runReference(text, values, foreign.parameterTypes) }
-    guard foreign.hasEarlyTriggers, try rights().id != foreign.child.owner else { return try run() }
+    guard foreign.runsOwnersCode, try rights().id != foreign.child.owner else { return try run() }
     try acting(as: foreign.child.owner, run)
   }
 

@@ -1,3 +1,4 @@
+internal import Encoding
 package import Syntax
 internal import Transactions
 internal import Values
@@ -19,6 +20,27 @@ extension SQLSession {
     let rights = Rights(catalog.role(named: user), catalog)
     knownRights = rights
     return rights
+  }
+
+  /// Rights go by names: a session must not become whoever gets the name of its role next.
+  func requireSameUsers(in catalog: CatalogSnapshot) throws(SQLError) {
+    if let own = identities[loginUser], catalog.role(own)?.isSuperuser == true { return }
+    for name in [loginUser] + (routines.definers == 0 ? [user] : []) {
+      guard let known = identities[name], let role = catalog.role(named: name), role.id != known else { continue }
+      throw SQLError(
+        SQLState(rawValue: "28000"), "role \"\(name)\" is no longer the one that this session acts as",
+        detail: "That one was renamed or dropped.", hint: "Connect again.")
+    }
+  }
+
+  /// For a transaction AS OF; nil where the catalog of that version will do.
+  func catalogWithTodaysRights(at version: Version) throws(SQLError) -> CatalogSnapshot? {
+    let today = try database.newestCatalog()
+    try requireSameUsers(in: today)
+    // A superuser's dump is to show the roles and rights that there were.
+    if today.role(named: user)?.isSuperuser == true { return nil }
+    let past = try database.catalog(asOf: version)
+    return past.version == today.version ? nil : past.withRights(of: today)
   }
 
   /// The schemas in which names are looked up: of those on the path the ones that may be used.
@@ -46,6 +68,7 @@ extension SQLSession {
       guard let own, own.isSuperuser || catalog.memberships(own, inheritedOnly: false).contains(role.id) else {
         throw SQLError(.insufficientPrivilege, "permission denied to set role \"\(value)\"")
       }
+      if value != loginUser { identities[value] = role.id }
       return value
     case "session_authorization":
       let catalog = try catalog()
@@ -78,6 +101,7 @@ extension SQLSession {
 
   /// After a change of the current user: `is_superuser` says what he is.
   func userChanged() throws(SQLError) {
+    if pastCatalog == nil, let version = transaction?.asOf { pastCatalog = try catalogWithTodaysRights(at: version) }
     settings.set("is_superuser", try rights().isSuperuser ? "on" : "off")
   }
 

@@ -157,9 +157,13 @@ extension SQLSession: StatementServices {
       guard let lastSequence, let value = currentValues[lastSequence] else {
         throw SQLError(.objectNotInState, "lastval is not yet defined in this session")
       }
+      if let sequence = try? sequence(lastSequence), !sequence.isIdentity {
+        try require(anyOf: [.usage, .select], on: .sequence(sequence))
+      }
       return value
     case .set(let id, let value, let isCalled):
       let sequence = try sequence(id)
+      if transaction?.isReadOnly == true, sequence.schema != .temporarySchema { throw readOnlyError("setval()") }
       try require(anyOf: .update, on: .sequence(sequence))
       guard value >= sequence.minimum, value <= sequence.maximum else {
         throw SQLError(
@@ -186,6 +190,7 @@ extension SQLSession: StatementServices {
       try checkInterrupt()
       if isReplica, check.rule.isReference { return }
       if deferredChecks.isDeferred(check.rule) {
+        try requireUnrestricted(to: "fire deferred trigger")
         try add(check, to: &deferredChecks.queue)
       } else if isActingForKey {
         try add(check, to: &lateChecks)

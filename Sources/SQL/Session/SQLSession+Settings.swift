@@ -68,10 +68,7 @@ extension SQLSession {
     var value = value
     if let written = value, lower == "default_text_search_config" { value = try searchSetting(written) }
     let isUser = lower == "role" || lower == "session_authorization"
-    if isUser, routines.definers > 0 {
-      throw SQLError(
-        .insufficientPrivilege, "cannot set parameter \"\(name)\" within security-definer function")
-    }
+    if isUser { try refuseOtherUser(name) }
     if lower == "synod.session_token" { return try setToken(value ?? "") }
     if let value {
       let allowed = try authorize(name, value)
@@ -91,7 +88,10 @@ extension SQLSession {
     }
     report(name)
     if isUser {
-      if lower != "role" { settings.reset("role") }
+      if lower != "role" {
+        localSettings["role"] = local ? localSettings["role"] ?? settings.value("role") : nil
+        settings.reset("role")
+      }
       localSettings["is_superuser"] = local ? localSettings["is_superuser"] ?? settings.value("is_superuser") : nil
       try userChanged()
       report("is_superuser")

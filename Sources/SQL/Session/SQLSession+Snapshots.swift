@@ -1,4 +1,5 @@
 package import Encoding
+internal import Synchronization
 package import Syntax
 internal import Transactions
 internal import Values
@@ -11,6 +12,11 @@ internal import Values
 extension SQLSession {
   /// The name of what the open transaction reads.
   func exportSnapshot() throws(SQLError) -> String {
+    guard pastCatalog == nil else {
+      throw SQLError(
+        .insufficientPrivilege, "must be superuser to export a snapshot from before the last definition",
+        hint: "Begin the other transactions AS OF the same version.")
+    }
     guard let transaction else { preconditionFailure("functions are called in transactions") }
     guard !isInSubtransaction else {
       throw SQLError(.activeTransaction, "cannot export a snapshot from a subtransaction")
@@ -33,6 +39,7 @@ extension SQLSession {
       return holder
     }
     heldSnapshots.append(holder)
+    database.exportedSnapshots.withLock { $0[id, default: []].append(version) }
     func digits(_ number: UInt64) -> String {
       let text = String(number, radix: 16, uppercase: true)
       return String(repeating: "0", count: 8 - text.count) + text
@@ -41,8 +48,10 @@ extension SQLSession {
   }
 
   package func releaseSnapshots() {
+    guard !heldSnapshots.isEmpty else { return }
+    database.exportedSnapshots.withLock { $0[id] = nil }
     for holder in heldSnapshots { holder.rollback() }
-    if !heldSnapshots.isEmpty { heldSnapshots = [] }
+    heldSnapshots = []
   }
 
   /// SET TRANSACTION SNAPSHOT.
@@ -64,7 +73,7 @@ extension SQLSession {
     }
     let parts = name.split(separator: "-", omittingEmptySubsequences: false)
     guard parts.count == 3, parts[0].count == 8, parts[1].count == 8, parts[2] == "1",
-      let version = UInt64(parts[0] + parts[1], radix: 16)
+      let version = UInt64(parts[0] + parts[1], radix: 16), mayImport(Version(version))
     else { throw Self.invalidSnapshot(name) }
     do throws(TransactionError) { try transaction.take(snapshot: Version(version)) } catch {
       guard case .snapshotUnavailable = error else { throw SQLError(error) }
@@ -72,6 +81,12 @@ extension SQLSession {
     }
     // What it is can no longer be changed.
     hasRun = true
+  }
+
+  /// Names can be guessed, and a snapshot brings its rights along. One that another node has exported is not known here.
+  private func mayImport(_ version: Version) -> Bool {
+    if database.exportedSnapshots.withLock({ $0.values.contains { $0.contains(version) } }) { return true }
+    do throws(SQLError) { return try catalogWithTodaysRights(at: version) == nil } catch { return false }
   }
 
   private static func invalidSnapshot(_ name: String) -> SQLError {

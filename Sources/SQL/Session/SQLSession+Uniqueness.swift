@@ -33,7 +33,7 @@ extension SQLSession {
     guard try presentEntries(key.array, transaction).count > 1 else { return }
     throw SQLError(
       .uniqueViolation, "duplicate key value violates unique constraint \"\(index.name)\"",
-      detail: "Key \(describe(table, index.keys.compactMap(\.column), values)) already exists.",
+      detail: "\(describe(table, index.keys.compactMap(\.column), values)) already exists.",
       schema: try catalog().schema(table.schema)?.name, table: table.name, constraint: index.name)
   }
 

@@ -75,6 +75,10 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var catalogAtSnapshot: (version: Version, catalog: CatalogSnapshot)? {
     didSet { knownTypes?.forget() }
   }
+  /// What a transaction AS OF sees instead, where rights may have changed since.
+  @safe @exclusivity(unchecked) var pastCatalog: CatalogSnapshot?
+  /// Which roles the names of its users meant when it took them.
+  var identities: [String: ObjectID] = [:]
   @safe @exclusivity(unchecked) var transactionStart: Int64 = 0
   @safe @exclusivity(unchecked) var statementStart: Int64 = 0
   var cachedFormat = TextFormat()
@@ -184,7 +188,9 @@ package final class SQLSession {
     loginUser = user
     settings = Settings(database.options.settings)
     settings.setInitial("session_authorization", user)
-    keepsFigures = database.catalogs.newest()?.keepsFigures ?? false
+    let catalog = database.catalogs.newest()
+    keepsFigures = catalog?.keepsFigures ?? false
+    identities[user] = catalog?.role(named: user)?.id
   }
 
   deinit {
@@ -192,6 +198,7 @@ package final class SQLSession {
     for runner in runners { unsafe runner.reader = nil }
     endStreams()
     transaction?.rollback()
+    releaseSnapshots()
     if hasTemporary { endTemporary() }
     releaseAdvisoryLocks()
     stopListening()
@@ -250,10 +257,12 @@ package final class SQLSession {
       options.isReadOnly = true
     }
     if isLocal { try readLocally(&options) }
+    var past: CatalogSnapshot?
+    if let version = options.asOf, modes.asOf != nil { past = try catalogWithTodaysRights(at: version) }
     let database = self.database
     let spare = self.spare
     let begun = try sqlErrors { () throws(TransactionError) in try database.manager.begin(options, reusing: spare) }
-    transaction = begun
+    (transaction, pastCatalog) = (begun, past)
     levelName =
       options.asOf == nil
       ? modes.isolation?.rawValue ?? defaults.isolationName : SQLSession.name(begun.isolation)
@@ -339,7 +348,8 @@ package final class SQLSession {
   /// A conflict with other transactions in the names that this session knows keys by.
   func explained(_ error: SQLError) -> SQLError {
     guard error.conflict != nil else { return error }
-    return error.explained(localCatalog ?? database.catalogs.newest())
+    let catalog = localCatalog ?? database.catalogs.newest()
+    return error.explained(catalog, for: catalog.map { Rights($0.role(named: user), $0) })
   }
 
   /// The error as the client is told it, once everything that it may be due to is durable.
@@ -369,7 +379,7 @@ package final class SQLSession {
     if assignedNumber != nil || settledKey != nil || keyedStatement != nil { forgetOutcome(committed: false) }
     // One that was taken over is known to whoever began it.
     spare = isAdopted ? nil : transaction
-    transaction = nil
+    (transaction, pastCatalog) = (nil, nil)
     isAdopted = false
     hasRun = false
     knownOutlines = nil

@@ -177,6 +177,7 @@ extension SQLSession {
 
   /// The session's own schema, made when it is first needed.
   func temporarySchema() throws(SQLError) -> SchemaDescriptor {
+    try requireUnrestricted(to: "create temporary table")
     guard try rights().onDatabase.contains(.temporary) else {
       throw SQLError(
         .insufficientPrivilege,

@@ -74,7 +74,8 @@ extension SystemCatalog {
         let status = context.status(of: subscription)
         let tables = try context.tables(of: subscription)
         let stored = try context.manager?.subscribed(subscription.id).place
-        let error = status?.error
+        // It may tell values of rows.
+        let error = status?.error.map { context.readsAll ? $0 : SQLError($0.state, "<insufficient privilege>") }
         return [
           text(subscription.name),
           text(subscription.isEnabled ? status?.phase.rawValue ?? "not followed here" : "disabled"),

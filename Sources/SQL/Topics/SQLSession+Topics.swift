@@ -88,6 +88,13 @@ extension SQLSession {
     }
     guard let role = try rights().role else { throw Rights.denied("database", database.options.name) }
     var topic = Topic(owner: role.id)
+    // Where a topic's messages go that have run out of tries is its owner's.
+    for dot in name.dropLast(TopicStore.deadSuffix.count).indices
+    where name.hasSuffix(TopicStore.deadSuffix) && name[dot] == "." {
+      guard let source = try database.topics.topic(String(name[..<dot]), transaction) else { continue }
+      guard try rights().owns(source.owner) else { throw Rights.notOwner("topic", String(name[..<dot])) }
+      topic.owner = source.owner
+    }
     (topic.keepsTime, topic.keepsBytes) = (time, bytes)
     let isNew = try sqlErrors { () throws(TransactionError) in
       try transaction.insert(Topic.key(.topic, name), topic.encoded)

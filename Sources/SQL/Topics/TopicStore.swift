@@ -3,6 +3,7 @@ internal import Storage
 internal import Synchronization
 internal import Syntax
 internal import Transactions
+internal import Values
 
 /// Gives messages out. Each call is a transaction of its own, done when it returns whatever becomes of the caller's. Any thread.
 package final class TopicStore: Sendable {
@@ -138,7 +139,7 @@ package final class TopicStore: Sendable {
 
   // MARK: What was given out
 
-  private static let deadSuffix = ".dead"
+  static let deadSuffix = ".dead"
 
   /// Moves messages that nobody could do anything with to a topic of their own.
   private func putAside(
@@ -149,6 +150,11 @@ package final class TopicStore: Sendable {
     guard let first = messages.first else { return }
     let key = Topic.key(.topic, dead)
     let known = try self.topic(topic, transaction)
+    if let taken = try self.topic(dead, transaction), taken.owner != known?.owner, taken.owner != .bootstrapRole {
+      throw SQLError(
+        .insufficientPrivilege, "topic \"\(dead)\" belongs to another role than topic \"\(topic)\"",
+        hint: "Have it dropped: messages that have run out of tries go there.")
+    }
     try sqlErrors { () throws(TransactionError) in
       if let known { _ = try transaction.insert(key, known.encoded) }
       for entry in TopicEntry.encode(messages.map(\.text), sent: first.sent) {

@@ -107,6 +107,19 @@ import Testing
     #expect(Self.column(session, "SELECT message FROM synod_receive('t.c.dead', 'repair', 10)") == ["3"])
   }
 
+  @Test func anotherRolesTopicGetsNoneOfThem() throws {
+    let (_, session) = try Self.make(
+      "CREATE ROLE other; SET ROLE other; SELECT synod_create_topic('t.c.dead'); RESET ROLE",
+      "SELECT synod_create_topic('t')", "SELECT synod_set_consumer('t', 'c', 3, 1)", "SELECT synod_send('t', '1')")
+    let answers = (0..<9).flatMap { _ in
+      session.lines("SELECT synod_extend('t', 'c', batch, '0') FROM synod_receive('t', 'c', 1)")
+    }
+    #expect(answers.contains { $0.hasPrefix("ERROR 42501") })
+    #expect(Self.column(session, "SELECT message FROM synod_messages('t.c.dead', 0)").isEmpty)
+    #expect(
+      session.lines("SET ROLE other; SELECT synod_create_topic('t.d.dead')").last?.hasPrefix("ERROR 42501") == true)
+  }
+
   @Test func retentionByTimeAndSize() throws {
     let (test, session) = try Self.make(
       "SELECT synod_create_topic('short', '1 minute')", "SELECT synod_create_topic('small', '0', 1000)",

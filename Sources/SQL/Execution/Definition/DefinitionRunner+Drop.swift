@@ -346,7 +346,8 @@ extension DefinitionRunner {
         if reference.key.parent == nil { try session.require(anyOf: .truncate, on: .table(child)) }
         notice(.successfulCompletion, "truncate cascades to table \"\(child.name)\"")
         tables.append(child)
-        for own in catalog.descendants(of: child) where !tables.contains(where: { $0.id == own.id }) {
+        for own in catalog.descendants(of: child)
+        where child.isPartitioned && !tables.contains(where: { $0.id == own.id }) {
           tables.append(own)
         }
       }

@@ -234,10 +234,18 @@ extension DefinitionRunner {
         list.grant(allowed, to: grantee, by: grantor, grantable: grant.grantOption)
         continue
       }
-      let lost = list.revoke(allowed, from: grantee, by: grantor, optionOnly: grant.grantOption)
-      if let grantee, !lost.isEmpty {
-        try revokeDependent(lost, of: grantee, in: &list, target, cascade: grant.behavior == .cascade)
+      // A former owner, or member of a group, has granted those: nobody else could revoke them.
+      for entry in list.unfounded(owner: target.owner, catalog) where isOwner && entry.grantee == grantee {
+        list.revoke(
+          allowed.intersection(entry.privileges), from: grantee, by: entry.grantor, optionOnly: grant.grantOption)
       }
+      let before = list.unfounded(owner: target.owner, catalog)
+      list.revoke(allowed, from: grantee, by: grantor, optionOnly: grant.grantOption)
+      let dependent = list.unfounded(owner: target.owner, catalog).filter { !before.contains($0) }
+      guard dependent.isEmpty || grant.behavior == .cascade else {
+        throw SQLError(.dependentObjects, "dependent privileges exist", hint: "Use CASCADE to revoke them too.")
+      }
+      list.remove(dependent)
     }
     lists[target.key] = list
   }
@@ -255,25 +263,6 @@ extension DefinitionRunner {
         rights.owns(target.owner) || !wanted.isDisjoint(with: list.grantable(by: rights.roles))
       else { continue }
       try change(column, wanted, grant, grantees, rights, &lists)
-    }
-  }
-
-  /// What `grantee` granted with a right to grant that he lost goes as well, or forbids it.
-  private func revokeDependent(
-    _ lost: Privileges, of grantee: ObjectID, in list: inout AccessList, _ target: Target, cascade: Bool
-  ) throws(SQLError) {
-    let left = grantee == target.owner ? target.kind.all : list.grantable(by: [grantee])
-    let gone = lost.subtracting(left)
-    for entry in list.entries
-    where entry.grantor == grantee && entry.grantee != grantee && !entry.privileges.isDisjoint(with: gone) {
-      guard cascade else {
-        throw SQLError(
-          .dependentObjects, "dependent privileges exist", hint: "Use CASCADE to revoke them too.")
-      }
-      let next = list.revoke(gone, from: entry.grantee, by: grantee, optionOnly: false)
-      if let deeper = entry.grantee, !next.isEmpty {
-        try revokeDependent(next, of: deeper, in: &list, target, cascade: true)
-      }
     }
   }
 
@@ -329,7 +318,7 @@ extension DefinitionRunner {
             if alter.grant.isGrant {
               list.grant(privileges, to: grantee, by: role.id, grantable: alter.grant.grantOption)
             } else {
-              _ = list.revoke(privileges, from: grantee, by: role.id, optionOnly: alter.grant.grantOption)
+              list.revoke(privileges, from: grantee, by: role.id, optionOnly: alter.grant.grantOption)
             }
           }
         }

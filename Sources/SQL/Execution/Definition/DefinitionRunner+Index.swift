@@ -260,11 +260,14 @@ extension DefinitionRunner {
     let (_, evaluator) = try makeEvaluator()
     let transaction = self.transaction
     let fresh = ValueBuffer(target.columns.count)
+    func insert() throws(SQLError) { unsafe try writer.insert(fresh, transaction, &evaluator.context) }
+    // The transformation is the statement's own, checks and indexes are the owner's.
+    let runsOwnersCode = try target.computesOnWrite ? session.rights().id != table.owner : false
     try forEachRow(table) { (row, _) throws(SQLError) in
       evaluator.arena.reset()
       for place in 0..<fresh.count { fresh[place] = place < row.count ? row[place] : .null }
       if let transform { unsafe try transform(row, fresh, &evaluator.context) }
-      unsafe try writer.insert(fresh, transaction, &evaluator.context)
+      if runsOwnersCode { try session.restricted(to: table.owner, insert) } else { try insert() }
     }
     try apply { changes in
       changes.put(.table(final))

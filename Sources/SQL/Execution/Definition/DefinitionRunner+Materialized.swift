@@ -114,10 +114,12 @@ extension DefinitionRunner {
   private func fillView(_ id: ObjectID) throws(SQLError) -> Int {
     let catalog = try catalog()
     guard let table = catalog.tables[id], let materialized = table.materialized else { return 0 }
+    return try session.restricted(to: table.owner) { () throws(SQLError) in try fill(table, by: materialized) }
+  }
+
+  private func fill(_ table: TableDescriptor, by materialized: MaterializedQuery) throws(SQLError) -> Int {
     let binder = try session.makeBinder()
     binder.readStored(materialized.searchPath)
-    binder.rights = Rights(catalog.role(table.owner), catalog)
-    binder.invoker = binder.rights
     let plan = try SQLSession.plan(.query(materialized.query), binder, session.makePlanner(binder))
     guard plan.columns.count >= table.columns.count,
       zip(plan.columns, table.columns).allSatisfy({ $0.expression.type.id == $1.type.id })
@@ -134,13 +136,10 @@ extension DefinitionRunner {
     let transaction = self.transaction
     let row = ValueBuffer(table.columns.count)
     var count = 0
-    // What the query calls has the owner's rights, too, not those of whoever refreshes it.
-    try session.acting(as: table.owner) { () throws(SQLError) in
-      _ = unsafe try runner.run(session, []) { (values) throws(SQLError) in
-        for index in 0..<row.count { row[index] = unsafe values[index] }
-        unsafe try writer.insert(row, transaction, &evaluator.context)
-        count += 1
-      }
+    _ = unsafe try runner.run(session, []) { (values) throws(SQLError) in
+      for index in 0..<row.count { row[index] = unsafe values[index] }
+      unsafe try writer.insert(row, transaction, &evaluator.context)
+      count += 1
     }
     session.rowsChanged(table.storage, by: writer.takeDelta())
     return count

@@ -285,7 +285,12 @@ extension DefinitionRunner {
         }
       case .cycle(let cycles): sequence.cycles = cycles
       case .ownedBy(let name): try own(&sequence, name)
-      case .name(let name): sequence.name = name.name
+      case .name(let name):
+        guard isNew, sequence.isIdentity, let schema = try catalog().schema(sequence.schema) else {
+          throw SQLError(.syntaxError, "invalid sequence option SEQUENCE NAME", position: place(position))
+        }
+        _ = try isFree(name.name, schema, ifNotExists: false, at: 0)
+        sequence.name = name.name
       }
     }
     let range = Self.range(of: sequence.type)

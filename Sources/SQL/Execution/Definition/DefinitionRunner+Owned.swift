@@ -57,6 +57,7 @@ extension DefinitionRunner {
         changes.put(.schema(schema))
       }
       for var type in belongings.types {
+        self.changeOwner(in: catalog, .object(type.id), from: type.owner, to: new, &changes)
         type.owner = new
         changes.put(.type(type))
       }
@@ -129,8 +130,9 @@ extension DefinitionRunner {
         let owner = key.kind != 0 ? key.object : catalog.owner(of: key.object)
         guard owner != role, list.entries.contains(where: { $0.grantee == role }) else { continue }
         var left = list
-        left.removeAll(of: role, owner: owner)
-        changes.access(key, left.entries.isEmpty ? nil : left)
+        left.entries.removeAll { $0.grantee == role }
+        left.remove(left.unfounded(owner: owner, catalog))
+        changes.access(key, left.stored(under: key))
       }
     }
   }
@@ -140,25 +142,7 @@ extension CatalogSnapshot {
   /// Whose an object with privileges is.
   fileprivate func owner(of object: ObjectID) -> ObjectID {
     if object == .database { return databaseOwner }
+    if case .type(let type)? = records[object] { return type.owner }
     return schema(object)?.owner ?? routine(object)?.owner ?? relation(object)?.owner(in: self) ?? .bootstrapRole
-  }
-}
-
-extension AccessList {
-  /// Takes everything from a role, and what was granted with the right to grant that it had.
-  fileprivate mutating func removeAll(of role: ObjectID, owner: ObjectID) {
-    entries.removeAll { $0.grantee == role }
-    var hasLost = true
-    while hasLost {
-      hasLost = false
-      for index in entries.indices where entries[index].grantor != owner {
-        let lost = entries[index].privileges.subtracting(grantable(by: [entries[index].grantor]))
-        guard !lost.isEmpty else { continue }
-        entries[index].privileges.subtract(lost)
-        entries[index].grantable.subtract(lost)
-        hasLost = true
-      }
-    }
-    entries.removeAll { $0.privileges.isEmpty }
   }
 }

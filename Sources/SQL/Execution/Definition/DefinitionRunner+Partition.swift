@@ -341,7 +341,7 @@ extension DefinitionRunner {
       .foreignKeyViolation,
       "removing partition \"\(table.name)\" violates foreign key constraint \"\(reference.key.name)\"",
       detail:
-        "Key \(session.describe(child, reference.key.columns, values)) is still referenced from table \"\(child.name)\".",
+        "\(session.describe(child, reference.key.columns, values)) is still referenced from table \"\(child.name)\".",
       schema: try catalog().schema(child.schema)?.name, table: child.name, constraint: reference.key.name)
   }
 

@@ -17,6 +17,14 @@ extension DefinitionRunner {
       guard catalog.schema(named: new) == nil else {
         throw SQLError(SQLState(rawValue: "42P06"), "schema \"\(new)\" already exists")
       }
+      guard try session.rights().onDatabase.contains(.create) else {
+        throw Rights.denied("database", session.database.options.name)
+      }
+      guard !new.hasPrefix("pg_") else {
+        throw SQLError(
+          .reservedName, "unacceptable schema name \"\(new)\"",
+          detail: "The prefix \"pg_\" is reserved for system schemas.")
+      }
       let old = schema.name
       schema.name = new
       let final = schema
@@ -34,6 +42,11 @@ extension DefinitionRunner {
           "role \"\(role.name)\" cannot be renamed: it is whom a directory's shell and the library act as",
           hint: "Make another superuser: CREATE ROLE \(TextFunctions.quotedIdentifier(new)) SUPERUSER LOGIN.")
       }
+      for (name, word) in [(session.sessionUser, "session"), (session.user, "current")] where name == role.name {
+        throw SQLError(.featureNotSupported, "\(word) user cannot be renamed")
+      }
+      try requireAlterable(role)
+      try requireFreeRole(new)
       role.name = new
       try put(.role(role))
       return tag

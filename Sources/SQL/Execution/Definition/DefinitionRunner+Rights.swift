@@ -219,9 +219,6 @@ extension DefinitionRunner {
           changes.put(.sequence(sequence))
           self.changeOwner(in: catalog, .object(sequence.id), from: was, to: owner, &changes)
         }
-        for column in table.live {
-          self.changeOwner(in: catalog, .column(table.id, column.number), from: old, to: owner, &changes)
-        }
       case .view(var view):
         view.owner = owner
         changes.put(.view(view))
@@ -230,7 +227,15 @@ extension DefinitionRunner {
         changes.put(.sequence(sequence))
       default: return
       }
-      self.changeOwner(in: catalog, .object(relation.id), from: old, to: owner, &changes)
+    }
+    try handOver(relation.id, from: old, to: owner)
+  }
+
+  /// The access lists of an object and of its columns.
+  func handOver(_ object: ObjectID, from old: ObjectID, to new: ObjectID) throws(SQLError) {
+    let catalog = try catalog()
+    try apply { changes in
+      for key in catalog.access.keys(of: object) { self.changeOwner(in: catalog, key, from: old, to: new, &changes) }
     }
   }
 
@@ -259,6 +264,7 @@ extension DefinitionRunner {
     }
     var found: [String] = []
     for schema in catalog.schemas where schema.owner == role.id { found.append("owner of schema \(schema.name)") }
+    found += catalog.subscriptions.filter { $0.owner == role.id }.map { "owner of subscription \($0.name)" }
     let near = catalog.naming(role.id)
     var relations = near.tables.map { Relation.table($0) }
     relations += near.views.map { Relation.view($0) }

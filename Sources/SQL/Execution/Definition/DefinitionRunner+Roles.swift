@@ -21,8 +21,14 @@ extension DefinitionRunner {
 
   private func find(_ name: Syntax.Name) throws(SQLError) -> RoleDescriptor { try find(.named(name)) }
 
-  func createRole(_ create: Syntax.CreateRole) throws(SQLError) -> String {
-    let name = create.name.text
+  func requireAlterable(_ role: RoleDescriptor) throws(SQLError) {
+    guard role.isPredefined else { return }
+    throw SQLError(.reservedName, "role name \"\(role.name)\" is reserved", detail: "Cannot alter reserved roles.")
+  }
+
+  func requireFreeRole(_ name: String) throws(SQLError) {
+    // As a value of the setting `role`, "none" means the session's user.
+    if name == "none" || name == "public" { throw SQLError(.reservedName, "role name \"\(name)\" is reserved") }
     if name.hasPrefix("pg_") {
       throw SQLError(
         .reservedName, "role name \"\(name)\" is reserved", detail: "Role names starting with \"pg_\" are reserved.")
@@ -30,7 +36,11 @@ extension DefinitionRunner {
     guard try catalog().role(named: name) == nil else {
       throw SQLError(.duplicateObject, "role \"\(name)\" already exists")
     }
-    var role = RoleDescriptor(id: try newID(), name: name)
+  }
+
+  func createRole(_ create: Syntax.CreateRole) throws(SQLError) -> String {
+    try requireFreeRole(create.name.text)
+    var role = RoleDescriptor(id: try newID(), name: create.name.text)
     role.canLogin = create.kind == .user
     try configure(&role, create.options)
     try put(.role(role))
@@ -98,6 +108,7 @@ extension DefinitionRunner {
 
   func alterRole(_ alter: Syntax.AlterRole) throws(SQLError) -> String {
     var role = try find(alter.role)
+    try requireAlterable(role)
     try configure(&role, alter.options)
     guard role.id != .bootstrapRole || role.isSuperuser else {
       throw SQLError(
@@ -115,6 +126,7 @@ extension DefinitionRunner {
     }
     if let name = alter.role, name != .everyone {
       var role = try find(name)
+      try requireAlterable(role)
       try change(&role.settings, alter.change)
       try put(.role(role))
     } else if var keeper = try catalog().role(.bootstrapRole) {
@@ -153,7 +165,7 @@ extension DefinitionRunner {
         }
         throw SQLError(.undefinedObject, "role \"\(text)\" does not exist")
       }
-      guard role.id != .bootstrapRole else {
+      guard role.id != .bootstrapRole, !role.isPredefined else {
         throw SQLError(.dependentObjects, "cannot drop role \(role.name) because it is required by the database system")
       }
       guard role.name != session.user, role.name != session.sessionUser else {
@@ -175,7 +187,7 @@ extension DefinitionRunner {
         for (key, list) in lists {
           var left = list
           left.entries.removeAll { $0.grantee == role.id }
-          changes.access(key, left.entries.isEmpty ? nil : left)
+          changes.access(key, left.stored(under: key))
         }
         changes.remove(.role(role))
       }
@@ -192,13 +204,13 @@ extension DefinitionRunner {
       var list = try catalog().access[key] ?? AccessList()
       let mayGrant =
         rights.isSuperuser || (rights.role?.canCreateRole == true && !parent.isSuperuser)
-        || list.grantable(by: rights.roles).contains(.member) || rights.id == parent.id
+        || list.grantable(by: rights.roles).contains(.member)
       guard mayGrant, !parent.isSuperuser || rights.isSuperuser else {
         throw SQLError(.insufficientPrivilege, "must have admin option on role \"\(parent.name)\"")
       }
       for member in grant.roles {
         var role = try self.find(member)
-        if PredefinedRole.all.contains(where: { $0.id == role.id }) {
+        if role.isPredefined {
           throw SQLError(.featureNotSupported, "predefined role \"\(role.name)\" cannot be a member of another role")
         }
         let isMember = role.memberOf.contains(parent.id)

@@ -373,12 +373,17 @@ extension DefinitionRunner {
     }
     switch alter.action {
     case .rename(let name):
+      // Under another name it may stand in for what others call.
+      if routine.schema != .temporarySchema, let home = catalog.schema(routine.schema) {
+        _ = try schema(for: Syntax.QualifiedName([home.name, name.text]))
+      }
       try mustBeFree(name.text, routine.schema)
       try mustBeUnused()
       routine.name = name.text
     case .owner(let role):
       let owner = try find(role)
       try mustBeMember(of: owner)
+      try handOver(routine.id, from: routine.owner, to: owner.id)
       routine.owner = owner.id
     case .schema(let name):
       let schema = try schema(for: Syntax.QualifiedName([name.text, routine.name], position: name.position))

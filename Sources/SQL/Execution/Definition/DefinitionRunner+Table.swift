@@ -319,6 +319,9 @@ extension DefinitionRunner {
     sequence.ownerColumn = column.number
     sequence.isIdentity = isIdentity
     try configure(&sequence, identity.options, isNew: true)
+    guard sequence.name != record.name, !sequences.contains(where: { $0.name == sequence.name }) else {
+      throw SQLError(.duplicateTable, "relation \"\(sequence.name)\" already exists")
+    }
     sequences.append(sequence)
     column.sequence = id
     if isIdentity {

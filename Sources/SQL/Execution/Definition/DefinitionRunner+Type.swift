@@ -187,6 +187,7 @@ extension DefinitionRunner {
 
   func setOwner(ofType name: Syntax.QualifiedName, _ kind: Syntax.ObjectKind, to owner: ObjectID) throws(SQLError) {
     var type = try findType(name, kind)
+    try handOver(type.id, from: type.owner, to: owner)
     type.owner = owner
     try put(.type(type))
   }

@@ -76,6 +76,12 @@ final class GrowingIndexes {
   }
 
   private func changeEntries(isErasing: Bool, of rows: (RowTaker) throws(SQLError) -> Void) throws(SQLError) {
+    try runner.session.restricted(to: table.owner) { () throws(SQLError) in
+      try writeEntries(isErasing: isErasing, of: rows)
+    }
+  }
+
+  private func writeEntries(isErasing: Bool, of rows: (RowTaker) throws(SQLError) -> Void) throws(SQLError) {
     let (builders, transaction) = (indexes.map { _ in IndexBuilder(oneOf: indexes.count) }, runner.transaction)
     func flush(_ place: Int) throws(SQLError) {
       if isErasing { return try builders[place].erase(transaction) }
