@@ -43,8 +43,9 @@ import Testing
     }
   }
 
-  @Test(arguments: ["REPEATABLE READ", "SERIALIZABLE"])
-  func rowsFollowASnapshotThatMoves(_ level: String) throws {
+  /// Only a serializable transaction moves its snapshot to insert a key that was deleted behind it.
+  @Test(arguments: [("REPEATABLE READ", "0"), ("SERIALIZABLE", "1")])
+  func rowsFollowASnapshotThatMoves(_ level: String, _ sum: String) throws {
     let test = try TestSQL()
     let (a, b) = (test.session(), test.session())
     _ = a.lines(
@@ -56,7 +57,8 @@ import Testing
     _ = b.lines("DELETE FROM copy; UPDATE t SET n = 1 WHERE id = 150")
     let copying =
       "INSERT INTO copy SELECT t.* FROM generate_series(1, 200) i, LATERAL (SELECT * FROM t WHERE id = i LIMIT 1) t"
-    #expect(a.lines("\(copying); SELECT sum(n) FROM copy") == ["INSERT 0 200", "sum", "1"])
+    #expect(a.lines("\(copying); SELECT sum(n) FROM copy") == ["INSERT 0 200", "sum", sum])
+    #expect(a.lines("SELECT sum(n) FROM t") == ["sum", sum])
   }
 
   /// The queries read the even rows.
