@@ -143,7 +143,7 @@ final class Publisher {
   /// The changes behind `place`.
   func follow(_ subscription: SubscriptionDescriptor, _ slot: String, from place: UInt64) throws(SQLError) -> CopyStream
   {
-    let names = subscription.publications.map { "\"\($0.replacing("\"", with: "\"\""))\"" }.joined(separator: ",")
+    let names = subscription.publications.map { SQLWriter.quoted($0) }.joined(separator: ",")
     let binary = subscription.isBinary && version >= 140_000 ? ", binary 'true'" : ""
     return try stream(
       """

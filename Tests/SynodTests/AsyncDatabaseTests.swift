@@ -259,6 +259,9 @@ import Testing
     let missing = await #expect(throws: DatabaseError.self) { try await database.query("SELECT $1::int, \(2)::int") }
     #expect(missing?.sqlState == "42P02")
     let column = "a\"; DROP TABLE account; --"
+    for odd in ["a\u{600}\", 1 / 0 --", "a\"\u{301}"] {
+      #expect(try await database.query("SELECT 1 AS \(identifier: odd)").columns.map(\.name) == [odd])
+    }
     let rows = try await database.query("SELECT name AS \(identifier: column) FROM account")
     #expect(rows.columns.map(\.name) == [column])
     let text = "SELECT count(*) FROM account WHERE name <> $1"

@@ -56,9 +56,9 @@ enum RoutineText {
       let list = values.isEmpty ? "''" : values.map { SQLWriter.literal($0) }.joined(separator: ", ")
       text += " SET \(name) TO \(list)\n"
     }
-    // The tag must not be in the body.
+    // The tag must not be in the body, nor begin at its end. By bytes, as it is read.
     var tag = "$function$"
-    while routine.body.contains(tag) { tag = "$x" + tag.dropFirst() }
+    while Array(routine.body.utf8).firstRange(of: Array(tag.utf8.dropLast())) != nil { tag = "$x" + tag.dropFirst() }
     return text + "AS \(tag)\(routine.body)\(tag)\n"
   }
 

@@ -231,7 +231,8 @@ extension SQLSession {
     guard isListening, let notifications, !notifications.channels.isEmpty else { return nil }
     notifications.replayed = database.notifications.told
     let names = listeningChannels.map { $0.utf8.map { String($0, radix: 16) }.joined(separator: " ") }
-    return "SELECT synod_recall_listening('\(names.joined(separator: ","))', \(notifications.replayed.rawValue))"
+    return
+      "SELECT pg_catalog.synod_recall_listening('\(names.joined(separator: ","))', \(notifications.replayed.rawValue))"
   }
 
   /// What this session is still to tell, once another goes on for it.

@@ -45,19 +45,20 @@ extension SQLSession {
       case "role": role = value
       default:
         guard Settings.byName[name]?.isFixed != true, !name.hasPrefix("transaction_") else { continue }
-        steps.append(.query("SELECT set_config(\(Self.quoted(name)), \(Self.quoted(value)), false)"))
+        steps.append(.query("SELECT pg_catalog.set_config(\(Self.quoted(name)), \(Self.quoted(value)), false)"))
       }
     }
     if tokenVersion > 0 {
       steps.append(
-        .query("SELECT set_config('synod.session_token', '\(database.options.cluster):\(tokenVersion)', false)"))
+        .query(
+          "SELECT pg_catalog.set_config('synod.session_token', '\(database.options.cluster):\(tokenVersion)', false)"))
     }
     for (sequence, value) in currentValues.sorted(by: { $0.key < $1.key }) where sequence != lastSequence {
-      steps.append(.query("SELECT synod_recall_sequence(\(sequence), \(value))"))
+      steps.append(.query("SELECT pg_catalog.synod_recall_sequence(\(sequence), \(value))"))
     }
     // The last one is lastval()'s.
     if let lastSequence, let value = currentValues[lastSequence] {
-      steps.append(.query("SELECT synod_recall_sequence(\(lastSequence), \(value))"))
+      steps.append(.query("SELECT pg_catalog.synod_recall_sequence(\(lastSequence), \(value))"))
     }
     for (name, statement) in prepared.sorted(by: { $0.key < $1.key }) {
       steps.append(
@@ -65,8 +66,8 @@ extension SQLSession {
           name: name, text: Self.movedMark + statement.text, parameterTypes: statement.bindingTypes.map(\.id.rawValue)))
     }
     // Rights were checked for whoever prepared; what follows may have fewer.
-    if let authorization { steps.append(.query("SET SESSION AUTHORIZATION \(Self.identifier(authorization))")) }
-    if let role { steps.append(.query("SET ROLE \(role == "none" ? "NONE" : Self.identifier(role))")) }
+    if let authorization { steps.append(.query("SET SESSION AUTHORIZATION \(SQLWriter.quoted(authorization))")) }
+    if let role { steps.append(.query("SET ROLE \(role == "none" ? "NONE" : SQLWriter.quoted(role))")) }
     if let listening = replayOfListening() { steps.append(.query(listening)) }
     return steps
   }
@@ -98,11 +99,9 @@ extension SQLSession {
     transaction.rollbackAfterLeadership()
   }
 
+  /// The same whatever `standard_conforming_strings` is by then.
   private static func quoted(_ text: String) -> String {
-    "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''") + "'"
-  }
-
-  private static func identifier(_ name: String) -> String {
-    "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
+    let bytes: [UInt8] = text.utf8.flatMap { $0 == UInt8(ascii: "\\") ? [$0, $0] : [$0] }
+    return "E" + SQLWriter.literal(String(decoding: bytes, as: UTF8.self))
   }
 }

@@ -470,8 +470,8 @@ extension SchemaReader {
       + ask(
         """
         SELECT n.nspname, c.relname, p.polname, p.polpermissive, p.polcmd, \
-        (SELECT string_agg(quote_ident(r.rolname), ', ' ORDER BY r.rolname) FROM pg_catalog.pg_roles r \
-        WHERE r.oid = ANY (p.polroles)), \
+        (SELECT pg_catalog.string_agg(pg_catalog.quote_ident(r.rolname), ', ' ORDER BY r.rolname) \
+        FROM pg_catalog.pg_roles r WHERE r.oid = ANY (p.polroles)), \
         pg_catalog.pg_get_expr(p.polqual, p.polrelid), pg_catalog.pg_get_expr(p.polwithcheck, p.polrelid) \
         FROM pg_catalog.pg_policy p JOIN pg_catalog.pg_class c ON c.oid = p.polrelid \
         JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE \(Self.ours) ORDER BY 1, 2, 3

@@ -167,7 +167,8 @@ public struct SQLQuery: Sendable, ExpressibleByStringInterpolation {
   }
 
   private static func quoted(_ name: String) -> String {
-    "\"" + name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\"") + "\""
+    let written = SQLWriter.quoted(name)
+    return written == name ? "\"\(name)\"" : written
   }
 
   private static func values(_ rows: [EncodedRow]) throws(DatabaseError) -> [Part] {

@@ -75,6 +75,22 @@ import Testing
       """)
   }
 
+  /// With U+0600 before it, or U+0301 behind it, a quote is no `Character` of its own.
+  @Test(arguments: ["\u{600}'", "'\u{301}", "\\'", "\u{600}$function$", "$function"])
+  func whatIsWrittenOutIsReadBackAsItWas(_ text: String) throws {
+    run(
+      """
+      DISCARD TEMP; CREATE SEQUENCE q; SELECT nextval('q');
+      CREATE FUNCTION synod_recall_sequence(int, int) RETURNS int RETURN $1 / 0;
+      CREATE FUNCTION f() RETURNS int LANGUAGE sql AS $q$SELECT 1 --\(text)$q$
+      """)
+    run(try #require(session.lines("SELECT pg_get_functiondef('f'::regproc)").last))
+    run("SET standard_conforming_strings = off; SET z.x = $q$\(text)$q$")
+    let moved = session.database.makeSession()
+    for case .query(let step) in try session.replay() { _ = moved.lines(step) }
+    #expect(moved.lines("SELECT current_setting('z.x'), lastval()").last == "\(text) | 1")
+  }
+
   @Test func aCastDoesNotLeadToAnOperator() {
     run(
       """

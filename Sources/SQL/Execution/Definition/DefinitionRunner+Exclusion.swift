@@ -84,9 +84,11 @@ extension DefinitionRunner {
     guard let table = try catalog().tables[id] else { return }
     let writer = try TableWriter(table, try session.makeBinder(), sequences: session.database.sequences)
     let (_, evaluator) = try makeEvaluator()
-    try forEachRow(table) { (row, key) throws(SQLError) in
-      evaluator.arena.reset()
-      unsafe try writer.checkExclusion(descriptor, row, rowKey: key, transaction, &evaluator.context)
+    try session.restricted(to: table.owner) { () throws(SQLError) in
+      try forEachRow(table) { (row, key) throws(SQLError) in
+        evaluator.arena.reset()
+        unsafe try writer.checkExclusion(descriptor, row, rowKey: key, transaction, &evaluator.context)
+      }
     }
   }
 }
