@@ -400,7 +400,15 @@ extension Binder {
         .datatypeMismatch, "VARIADIC argument must be an array", position: last.position ?? position)
     }
     do throws(SQLError) {
-      return try withDefaults(resolver.call(name, arguments, among: among, at: position), name, at: position)
+      let resolved = try resolver.call(name, arguments, among: among, at: position)
+      // Other functions are asked when they are called; of an aggregate only its steps ever are.
+      if case .aggregate(let function) = resolved.function, meanings == nil,
+        let routine = catalog.routine(ObjectID(function.routine)),
+        !routine.mayBeCalled(with: invoker)
+      {
+        throw Rights.denied(call.over == nil ? "aggregate" : "function", routine.name)
+      }
+      return withDefaults(resolved, name, at: position)
     } catch {
       guard isStored, call.name.parts.count == 1, name.hasPrefix(Binder.builtInPrefix),
         error.state == .undefinedFunction,

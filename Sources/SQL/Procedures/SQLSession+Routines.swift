@@ -332,8 +332,8 @@ extension SQLSession {
       if isUnchanged, kept.isEmpty, old.allSatisfy({ $0.value != nil }) { settings.resume(generation: outerGeneration) }
     }
     if isDefiner { routines.definers += 1 }
-    // What the function sets, its caller must be allowed to set; but for the owner's own name.
-    for (name, value) in descriptor.settings where name != "role" || !isDefiner {
+    // What the function sets, its caller must be allowed to set.
+    for (name, value) in descriptor.settings {
       if name != "search_path" {
         try refuseOtherUser(name)
         _ = try authorize(name, value)

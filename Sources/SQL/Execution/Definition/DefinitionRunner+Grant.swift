@@ -213,10 +213,13 @@ extension DefinitionRunner {
   ) throws(SQLError) {
     let catalog = try catalog()
     var list = lists[target.key] ?? catalog.accessList(target.kind, target.key, owner: target.owner)
-    // Who has the owner's rights grants as the owner; others as themselves, what they may grant.
+    // Who has the owner's rights grants as the owner; others as the role that has the option, and what that may grant.
     let isOwner = rights.owns(target.owner)
-    let grantor = isOwner ? target.owner : rights.id
-    let allowed = isOwner ? wanted : wanted.intersection(list.grantable(by: rights.roles))
+    func options(_ role: ObjectID) -> Privileges { wanted.intersection(list.grantable(by: [role])) }
+    let holder = rights.roles.sorted().reduce(rights.id) {
+      options($1).rawValue.nonzeroBitCount > options($0).rawValue.nonzeroBitCount ? $1 : $0
+    }
+    let (grantor, allowed) = isOwner ? (target.owner, wanted) : (holder, options(holder))
     if allowed.isEmpty {
       guard !list.privileges(of: rights.roles).isEmpty else {
         throw Rights.denied(target.kind == .column ? "table" : target.kind.word, target.name)
@@ -241,6 +244,8 @@ extension DefinitionRunner {
       }
       let before = list.unfounded(owner: target.owner, catalog)
       list.revoke(allowed, from: grantee, by: grantor, optionOnly: grant.grantOption)
+      // Older lists name the member of a group as the grantor.
+      if !isOwner { list.revoke(allowed, from: grantee, by: rights.id, optionOnly: grant.grantOption) }
       let dependent = list.unfounded(owner: target.owner, catalog).filter { !before.contains($0) }
       guard dependent.isEmpty || grant.behavior == .cascade else {
         throw SQLError(.dependentObjects, "dependent privileges exist", hint: "Use CASCADE to revoke them too.")
