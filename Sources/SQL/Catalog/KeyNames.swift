@@ -124,10 +124,13 @@ package struct KeyNames: Sendable {
       let hasItems = index?.hasItems == true
       let columns = ((index?.keys ?? []) + (table.primaryIndex?.keys ?? [])).map(\.column)
       let text =
-        reader?.maySee(columns, of: table) == false
-        ? Self.hidden
-        : index?.keys.contains { [.spans, .shapes, .values].contains($0.items) } == true
-          ? "entries" : hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
+        if reader?.maySee(columns, of: table) == false {
+          Self.hidden
+        } else if index?.keys.contains(where: { [.spans, .shapes, .values].contains($0.items) }) == true {
+          "entries"
+        } else {
+          hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)
+        }
       return KeyPlace(
         schema: schema(table.schema), table: table.name, index: isRows ? nil : index?.name, text: text)
     }

@@ -70,8 +70,9 @@ extension DefinitionRunner {
       }
       publication.name = name.text
     case .owner(let role):
-      try mustBeMember(of: find(role))
-      publication.owner = try find(role).id
+      let owner = try find(role)
+      try mustBeMember(of: owner)
+      publication.owner = owner.id
     case .create, .drop: break
     }
   }

@@ -387,11 +387,7 @@ extension DefinitionRunner {
     var name = create.name?.text
     if name == nil, case .named(let role)? = create.authorization { name = role.text }
     let final = name ?? session.user
-    if final.hasPrefix("pg_") {
-      throw SQLError(
-        .reservedName, "unacceptable schema name \"\(final)\"",
-        detail: "The prefix \"pg_\" is reserved for system schemas.")
-    }
+    try refuseReserved(schema: final)
     if try catalog().schema(named: final) != nil {
       guard create.ifNotExists else {
         throw SQLError(SQLState(rawValue: "42P06"), "schema \"\(final)\" already exists")

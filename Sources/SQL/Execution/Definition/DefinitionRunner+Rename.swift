@@ -20,11 +20,7 @@ extension DefinitionRunner {
       guard try session.rights().onDatabase.contains(.create) else {
         throw Rights.denied("database", session.database.options.name)
       }
-      guard !new.hasPrefix("pg_") else {
-        throw SQLError(
-          .reservedName, "unacceptable schema name \"\(new)\"",
-          detail: "The prefix \"pg_\" is reserved for system schemas.")
-      }
+      try refuseReserved(schema: new)
       let old = schema.name
       schema.name = new
       let final = schema

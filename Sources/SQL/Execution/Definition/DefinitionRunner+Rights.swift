@@ -112,6 +112,13 @@ extension DefinitionRunner {
     guard try session.rights().owns(schema.owner) else { throw Rights.notOwner("schema", name) }
   }
 
+  func refuseReserved(schema name: String) throws(SQLError) {
+    guard name.hasPrefix("pg_") else { return }
+    throw SQLError(
+      .reservedName, "unacceptable schema name \"\(name)\"",
+      detail: "The prefix \"pg_\" is reserved for system schemas.")
+  }
+
   func mustOwnDatabase() throws(SQLError) {
     guard try session.rights().owns(try catalog().databaseOwner) else {
       throw Rights.notOwner("database", session.database.options.name)
