@@ -44,6 +44,7 @@ struct JoinKeys {
     case .append(let parts, let slots):
       return moved { slots.firstIndex(of: $0).flatMap { parts[input].columns[$0].withoutRelabel.columnSlot } }
     case .nestedLoop(let kind, _, _, _, _) where input == 0 || kind == .inner: return self
+    case .mergeJoin(let plan, _, _) where input == 0 ? plan.kind != .full : plan.kind == .inner: return self
     // A row that is left out must not leave its partners alone, where those would then come out.
     case .hashJoin(let kind, _, _, _, _, let keptSlots, _) where input == 0 && !kind.givesLoneRightRows:
       return moved { keptSlots.contains($0) ? nil : $0 }

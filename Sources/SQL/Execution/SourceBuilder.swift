@@ -80,6 +80,8 @@ struct SourceBuilder {
         isSteady: kept.isSteady)
       if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
       return join
+    case .mergeJoin(let plan, let left, let right):
+      return try MergeJoinSource(state, plan, try source(of: left), try source(of: right, 1))
     case .materialize(let input, let slots, let isUnderJoin):
       return MaterializeSource(
         state, try source(of: input), slots, isSteady: input.isSteady, renewsItself: !isUnderJoin)

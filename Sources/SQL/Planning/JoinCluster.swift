@@ -123,6 +123,13 @@ struct JoinCluster {
     return true
   }
 
+  /// Whether two expressions over one part have equal values in all its rows.
+  func areEqual(_ a: TypedExpression, _ b: TypedExpression) -> Bool {
+    let pair = [a.withoutRelabel, b.withoutRelabel]
+    return pair[0].isSame(as: pair[1])
+      || classes.contains { known in pair.allSatisfy { own in known.members.contains { $0.column.isSame(as: own) } } }
+  }
+
   // MARK: Joining
 
   /// An equality for each class that has columns in both parts.

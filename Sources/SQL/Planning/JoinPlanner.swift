@@ -1,7 +1,7 @@
 internal import Values
 
 /// Plans the joins of one cluster: `JoinOrder` says what is joined with what, this how: by index lookups for each row of the
-/// other side, by a hash table, or every row with every other where nothing better connects them.
+/// other side, by a hash table, by merging, or every row with every other where nothing better connects them.
 final class JoinPlanner {
   private struct Part {
     var node: PlanNode
@@ -185,7 +185,9 @@ final class JoinPlanner {
     case .join(let left, let right):
       let (a, b) = (build(left, limit: limit), build(right, limit: limit))
       let isWaiting = a.leaf.map { order.relations[$0].requires != 0 } ?? false
-      return isWaiting ? join(b, a, limit: limit) : join(a, b, limit: limit)
+      let (first, second) = isWaiting ? (b, a) : (a, b)
+      let join = join(first, second, limit: limit)
+      return part(cheapest(first, second, join), of: join)
     }
   }
 
@@ -193,10 +195,8 @@ final class JoinPlanner {
     Part(node: node, set: bit(index), slots: cluster.leaves[index].slots)
   }
 
-  /// - Parameters:
-  ///   - keepsOrder: the rows of `a` stay in their order.
-  ///   - limit: how many rows will be taken, if that is known.
-  private func join(_ a: Part, _ b: Part, keepsOrder: Bool = false, limit: Double? = nil) -> Part {
+  /// - Parameter limit: how many rows will be taken, if that is known.
+  private func join(_ a: Part, _ b: Part, limit: Double?) -> Join {
     let set = a.set | b.set
     let rows = order.rows(set)
     let leaf = b.leaf.map { cluster.leaves[$0] }
@@ -205,17 +205,20 @@ final class JoinPlanner {
     let conditions = kind == .inner ? cluster.equalities(a.set, b.set) + fresh : leaf!.on
     let above = kind == .inner ? [] : fresh
     let needed = cluster.needed(behind: set).union(planner.slots(above))
-    let join = Join(kind: kind, conditions: conditions, rows: rows, needed: needed, isReadToEnd: limit == nil)
-    let joined = keepsOrder ? looked(a, b, join, taken: limit) ?? tried(a, b, join) : cheapest(a, b, join)
-    var node = planner.filtered(joined, above)
-    node.rows = rows
-    let slots = kind == .semi || kind == .anti ? a.slots : a.slots.union(b.slots)
-    return Part(node: node, set: set, slots: slots)
+    return Join(
+      kind: kind, conditions: conditions, above: above, rows: rows, needed: needed, isReadToEnd: limit == nil, set: set,
+      slots: kind == .semi || kind == .anti ? a.slots : a.slots.union(b.slots))
+  }
+
+  private func part(_ joined: PlanNode, of join: Join) -> Part {
+    var node = planner.filtered(joined, join.above)
+    node.rows = join.rows
+    return Part(node: node, set: join.set, slots: join.slots)
   }
 
   // MARK: Rows in order
 
-  /// One relation is read in the wanted order, and the others are looked up for each of its rows: so a page of a list costs no
+  /// One relation is read in the wanted order, and the others are looked up or merged with it: so a page of a list costs no
   /// more than its rows. Nil where that is not possible, or not cheaper than to sort.
   private func inOrder(_ wanted: [SortKey], _ limit: Double?, otherwise: PlanNode) -> Part? {
     guard !wanted.isEmpty || limit != nil else { return nil }
@@ -242,13 +245,18 @@ final class JoinPlanner {
     let groups = planner.groups(wanted.prefix(shared).map(\.expression), of: max(found.node.rows, 1))
     var left = Set(cluster.leaves.indices).subtracting([first])
     while !left.isEmpty {
-      let possible = left.filter {
-        order.relations[$0].requires & ~found.set == 0 && (lookup($0, from: found.set) != nil || isSmall($0))
+      let possible = left.filter { order.relations[$0].requires & ~found.set == 0 }
+      // What can only be merged comes last: a lookup may become possible by then.
+      let ranked = possible.map {
+        (lookup($0, from: found.set) != nil || isSmall($0) ? 0 : 1, order.rows(found.set | bit($0)), $0)
       }
-      let sized = possible.map { (relation: $0, rows: order.rows(found.set | bit($0))) }
-      guard let next = sized.min(by: { ($0.rows, $0.relation) < ($1.rows, $1.relation) })?.relation else { return nil }
-      found = join(found, part(next, bases[next]), keepsOrder: true, limit: limit)
-      left.remove(next)
+      var next: Part?
+      for (_, _, relation) in ranked.sorted(by: <) where next == nil {
+        next = keepingOrder(of: found, relation, limit: limit)
+        if next != nil { left.remove(relation) }
+      }
+      guard let next else { return nil }
+      found = next
     }
     let rows = max(found.node.rows, 1)
     let taken = min(1, (limit ?? rows) / rows + (shared < wanted.count ? 1 / groups : 0))
@@ -258,6 +266,20 @@ final class JoinPlanner {
     if wanted.isEmpty { sorting = 0 }
     // The rows that are wanted may come late: what is sure goes before what is a little cheaper.
     return cost * 1.5 < otherwise.cost + sorting ? (found, cost) : nil
+  }
+
+  private func keepingOrder(of a: Part, _ relation: Int, limit: Double?) -> Part? {
+    let b = part(relation, bases[relation])
+    let join = join(a, b, limit: limit)
+    var node = looked(a, b, join, taken: limit) ?? (isSmall(relation) ? tried(a, b, join) : nil)
+    // A few lookups cost what they are expected to, wherever their rows lie.
+    if node == nil || a.node.rows * (limit ?? .infinity) >= Planner.Cost.leastRows * join.rows,
+      let merged = merged(a, with: relation, join, limit: limit),
+      merged.cost(of: limit) < node?.cost(of: limit) ?? .infinity
+    {
+      node = merged
+    }
+    return node.map { part($0, of: join) }
   }
 
   /// Whether all its rows can be tried with each row of the others.
@@ -385,9 +407,13 @@ final class JoinPlanner {
   private struct Join {
     var kind: JoinKind
     var conditions: [TypedExpression]
+    /// Tested behind an outer join.
+    var above: [TypedExpression]
     var rows: Double
     var needed: SlotSet
     var isReadToEnd: Bool
+    var set: RelationSet
+    var slots: SlotSet
   }
 
   private func cheapest(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
@@ -401,6 +427,7 @@ final class JoinPlanner {
         planner.joinedAsWhole(
           join.kind, marked(a), a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed,
           isReadToEnd: join.isReadToEnd, isRepeatable: isRepeatable))
+      if let node = mergedAsTheyCome(a, b, join) { candidates.append(node) }
     }
     return candidates.min { $0.cost < $1.cost }!
   }
@@ -424,7 +451,7 @@ final class JoinPlanner {
       mayRepeat: !isOne && mayRepeatKeys(a, leaf, join))
     var node = loop(join, a.node, kept?.node ?? one, b.slots)
     node.cost += max(a.node.rows, 1) * (cost(of: one, leaf, from: a.set) - one.cost)
-    if isMerged(one, with: a.node) { node.cost -= a.node.rows * (Planner.Cost.point - 2 * Planner.Cost.neighbour) }
+    if walksTable(one, with: a.node) { node.cost -= a.node.rows * (Planner.Cost.point - 2 * Planner.Cost.neighbour) }
     if !isOne { node.fanOut = fanOut(a, leaf, join) }
     // Where there can be a hash table, that is the safer way: it costs the same however many values there turn out to be.
     if let kept, !join.conditions.contains(where: { $0.equated != nil }) {
@@ -435,7 +462,7 @@ final class JoinPlanner {
   }
 
   /// Whether `outer` asks for most of a table's rows, in the order of their keys: see `NeighbourRows`.
-  private func isMerged(_ one: PlanNode, with outer: PlanNode) -> Bool {
+  private func walksTable(_ one: PlanNode, with outer: PlanNode) -> Bool {
     guard planner.takesNeighbours, outer.rows > Planner.Cost.leastRows, case .scan(let plan) = one.kind,
       plan.path.isPoint,
       plan.path.index == nil, plan.path.equal.count == 1, case .equal(let key) = plan.path.equal[0]
@@ -499,6 +526,58 @@ final class JoinPlanner {
     var inner = join
     inner.kind = .inner
     return loop(inner, different, one, a.slots)
+  }
+
+  // MARK: Merging
+
+  private func mergePlan(_ a: Part, _ b: Part, _ join: Join) -> MergeJoinPlan? {
+    // A hash table of what is steady is made only once.
+    guard a.node.rows >= Planner.Cost.leastRows, (a.set & ~steady == 0) == (b.set & ~steady == 0), isRepeatable else {
+      return nil
+    }
+    return planner.mergePlan(join.kind, along: a.node.order, a.slots, b.slots, join.conditions, needed: join.needed) {
+      cluster.areEqual($0, $1.probe)
+    }
+  }
+
+  /// Where both sides are in order anyway. Not if few rows have a partner, or each has many: a hash join has the former left out
+  /// by their scan (JoinKeys), and the latter thinned.
+  private func mergedAsTheyCome(_ a: Part, _ b: Part, _ join: Join) -> PlanNode? {
+    let (fewer, more) = (min(a.node.rows, b.node.rows), max(a.node.rows, b.node.rows))
+    guard fewer >= max(Planner.Cost.leastRows, more / 32), join.rows <= 2 * more else { return nil }
+    // The rows of the right side are copied.
+    let (a, b) = join.kind == .inner && a.node.rows < b.node.rows ? (b, a) : (a, b)
+    guard let plan = mergePlan(a, b, join), plan.keys.count <= b.node.order.count,
+      zip(b.node.order, plan.keys).allSatisfy({ own, key in
+        cluster.areEqual(own.expression, key.right.expression)
+          && Planner.satisfies([own.by(key.right.expression)], [key.right])
+      }), case let keys = keyCounts(plan, a.node, b.node), 3 * keys.left >= keys.right,
+      join.kind.givesLoneLeftRows || 3 * keys.right >= keys.left
+    else { return nil }
+    return planner.mergeJoin(plan, a.node, b.node, rows: join.rows)
+  }
+
+  /// With a relation that is read, or sorted, in the order of `a`.
+  private func merged(_ a: Part, with relation: Int, _ join: Join, limit: Double?) -> PlanNode? {
+    let (leaf, base) = (cluster.leaves[relation], bases[relation])
+    guard !leaf.isLateral, let plan = mergePlan(a, part(relation, base), join),
+      let right = planner.replanned(
+        leaf.plan, in: plan.keys.map(\.right), needed: cluster.needed(behind: bit(relation)), filters: leaf.filters,
+        limit: limit.map { $0 * base.rows / max(join.rows, 1) })
+    else { return nil }
+    var node = planner.mergeJoin(plan, a.node, right, rows: join.rows)
+    // The right rows without a partner may all come first.
+    let keys = keyCounts(plan, a.node, right)
+    node.startup += (right.cost - right.startup) * max(0, 1 - keys.left / keys.right)
+    return node
+  }
+
+  /// How many different keys each side has.
+  private func keyCounts(_ plan: MergeJoinPlan, _ left: PlanNode, _ right: PlanNode) -> (left: Double, right: Double) {
+    (
+      planner.groups(plan.keys.map(\.left.expression), of: left.rows),
+      planner.groups(plan.keys.map(\.right.expression), of: right.rows)
+    )
   }
 }
 

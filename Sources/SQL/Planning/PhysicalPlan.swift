@@ -186,6 +186,7 @@ package indirect enum PhysicalOperator: Sendable {
   case hashJoin(
     JoinKind, probe: PlanNode, build: PlanNode, keys: [HashKey], condition: TypedExpression?, buildSlots: [FrameSlot],
     probeSlots: [FrameSlot])
+  case mergeJoin(MergeJoinPlan, left: PlanNode, right: PlanNode)
   case materialize(PlanNode, slots: [FrameSlot], isUnderJoin: Bool = true)
   case memoize(PlanNode, MemoizePlan)
   /// Without most of the rows that repeat others in these slots.
@@ -306,7 +307,7 @@ extension PhysicalOperator {
     case .hashJoin(_, let probe, let build, _, _, _, _): [probe, build]
     case .append(let parts, _): parts.map(\.plan)
     case .members(let members): members.parts.map(\.plan)
-    case .setOperation(_, let left, let right), .recursive(_, let left, let right): [left, right]
+    case .setOperation(_, let left, let right), .recursive(_, let left, let right), .mergeJoin(_, let left, let right): [left, right]
     }
   }
 }

@@ -105,7 +105,7 @@ extension PlanPrinter {
     case "GroupAggregate": return [("Node Type", "Aggregate"), ("Strategy", "Sorted")] + result
     default: break
     }
-    for (word, type) in [("Hash", "Hash Join"), ("Nested Loop", "Nested Loop")] {
+    for (word, type) in [("Hash", "Hash Join"), ("Merge", "Merge Join"), ("Nested Loop", "Nested Loop")] {
       guard kind.hasPrefix(word), kind == word + " Join" || kind == word || kind.hasSuffix(" Join") else { continue }
       let join = kind.dropFirst(word.count).split(separator: " ").first.map(String.init) ?? "Inner"
       return [("Node Type", type), ("Join Type", join == "Join" ? "Inner" : join)] + result

@@ -230,6 +230,7 @@ struct PlanPrinter {
     case .nestedLoop(let kind, _, _, _, _): return "Nested Loop\(suffix(kind))"
     case .hashJoin(let kind, _, _, let keys, _, _, _):
       return "\(keys.isEmpty && kind != .full ? "Band" : "Hash")\(suffix(kind)) Join".replacingJoin
+    case .mergeJoin(let plan, _, _): return "Merge\(suffix(plan.kind)) Join".replacingJoin
     case .materialize: return "Materialize"
     case .memoize: return "Memoize"
     case .thinning: return "Partial Unique"
@@ -278,6 +279,11 @@ struct PlanPrinter {
     func names(_ slots: [FrameSlot]) -> String {
       slots.map { printer.text(.column($0, binder.slotTypes[$0])) }.joined(separator: ", ")
     }
+    func join(_ label: String, _ keys: [(TypedExpression, TypedExpression)], _ condition: TypedExpression?) {
+      let parts = keys.map { "(\(printer.text($0)) = \(printer.text($1)))" }
+      if !parts.isEmpty { detail(depth, label, parts.count == 1 ? parts[0] : "(\(parts.joined(separator: " AND ")))") }
+      if let condition { detail(depth, "Join Filter", printer.condition(condition)) }
+    }
     switch node.kind {
     case .empty: detail(depth, "One-Time Filter", "false")
     case .scan(let plan):
@@ -298,11 +304,9 @@ struct PlanPrinter {
     case .memoize(_, let plan): detail(depth, "Cache Key", names(plan.keys))
     case .thinning(_, let slots): if !slots.isEmpty { detail(depth, "Group Key", names(slots)) }
     case .hashJoin(_, _, _, let keys, let condition, _, _):
-      let parts = keys.map { "(\(printer.text($0.probe)) = \(printer.text($0.build)))" }
-      if !parts.isEmpty {
-        detail(depth, "Hash Cond", parts.count == 1 ? parts[0] : "(\(parts.joined(separator: " AND ")))")
-      }
-      if let condition { detail(depth, "Join Filter", printer.condition(condition)) }
+      join("Hash Cond", keys.map { ($0.probe, $0.build) }, condition)
+    case .mergeJoin(let plan, _, _):
+      join("Merge Cond", plan.keys.map { ($0.left.expression, $0.right.expression) }, plan.condition)
     case .aggregate(let aggregate, _, _):
       if !aggregate.keys.isEmpty {
         detail(
@@ -345,7 +349,7 @@ extension PhysicalOperator {
     case .scan(let plan): plan.scan.asOf.map { [$0] } ?? []
     case .system(let scan): scan.keys.map(\.value)
     case .oneRow, .empty, .filter, .gate, .nestedLoop, .hashJoin, .materialize, .memoize, .distinct, .sort, .members,
-      .thinning, .common, .working, .lock:
+      .mergeJoin, .thinning, .common, .working, .lock:
       []
     }
   }

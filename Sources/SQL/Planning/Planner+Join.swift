@@ -10,7 +10,7 @@ extension Planner {
   ) -> PlanNode {
     let node = narrowed(node, filters)
     if case .join(.full, let left, let right, let condition) = node {
-      return full(left, right, condition, needed: needed, filters: filters)
+      return full(left, right, condition, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
     var conditions: [TypedExpression] = []
     var leaves = relations(node, filters, &conditions, isDeep: true)
@@ -249,41 +249,5 @@ extension Planner {
       parts.append(part)
     }
     return TypedExpression(.or(parts), .bool)
-  }
-
-  // MARK: Full joins
-
-  private func full(
-    _ left: LogicalPlan, _ right: LogicalPlan, _ condition: TypedExpression?, needed: SlotSet,
-    filters: [TypedExpression]
-  ) -> PlanNode {
-    let conditions = condition.map { parts(of: $0) } ?? []
-    let inner = needed.union(slots(filters)).union(slots(conditions))
-    // Both sides are padded with nulls: nothing can be tested below but what they are joined by.
-    let below = filters.compactMap { ofEachSide($0, conditions, left.slots, right.slots) }
-    let a = plan(left, needed: inner, filters: below.map(\.left))
-    let b = plan(right, needed: inner, filters: below.map(\.right))
-    let node = joinedAsWhole(
-      .full, a, left.slots, b, right.slots, conditions, rows: a.rows + b.rows, needed: inner)
-    return filtered(node, filters)
-  }
-
-  /// A comparison of the column that USING makes of two, as it holds of each.
-  private func ofEachSide(
-    _ filter: TypedExpression, _ conditions: [TypedExpression], _ left: SlotSet, _ right: SlotSet
-  ) -> (left: TypedExpression, right: TypedExpression)? {
-    guard case .call(let function, let operands) = filter.node, case .compare? = function.intrinsic,
-      case .coalesce(let merged) = operands[0].node, merged.count == 2, let x = merged[0].columnSlot,
-      let y = merged[1].columnSlot, left.contains(x), right.contains(y), slots(operands[1]).isEmpty,
-      operands[1].volatility != .volatile
-    else { return nil }
-    let isJoinedBy = conditions.contains { condition in
-      guard case .call(let equality, let pair) = condition.node, case .compare(.equal, _)? = equality.intrinsic else {
-        return false
-      }
-      return Set(pair.map(\.columnSlot)) == [x, y]
-    }
-    let sides = merged.map { TypedExpression(.call(function, [$0, operands[1]]), filter.type) }
-    return isJoinedBy ? (sides[0], sides[1]) : nil
   }
 }

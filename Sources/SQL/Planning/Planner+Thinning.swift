@@ -33,7 +33,7 @@ extension Planner {
     case .nestedLoop(.left, let rows, _, _, []), .hashJoin(.left, let rows, _, _, _, [], _),
       .hashJoin(.right, _, let rows, _, _, _, []):
       result = thinned(rows)
-      result.isSteady = node.isSteady
+    case .mergeJoin(let plan, let rows, _) where plan.kind == .left && plan.rightSlots.isEmpty: result = thinned(rows)
     case .nestedLoop(let kind, var outer, var inner, let condition, let innerSlots):
       outer = thinned(outer)
       if let read = node.fanOut {
@@ -56,8 +56,12 @@ extension Planner {
         kind, probe: side(probe, slots(keys.map(\.probe)).union(probeSlots)),
         build: side(build, slots(keys.map(\.build)).union(buildSlots)), keys: keys, condition: condition,
         buildSlots: buildSlots, probeSlots: probeSlots)
+    case .mergeJoin(var plan, let left, let right):
+      if plan.rightSlots.isEmpty, plan.kind == .inner { plan.kind = .semi }
+      result.kind = .mergeJoin(plan, left: thinned(left), right: thinned(right))
     default: break
     }
+    result.isSteady = node.isSteady
     return result
   }
 
@@ -91,7 +95,7 @@ final class FanOut: Sendable {
 extension PlanNode {
   fileprivate var endsWithJoin: Bool {
     switch kind {
-    case .nestedLoop, .hashJoin: true
+    case .nestedLoop, .hashJoin, .mergeJoin: true
     case .filter(let input, _), .gate(let input, _), .project(let input, _), .sort(let input, _, _, _):
       !StackGuard.isLow && input.endsWithJoin
     default: false

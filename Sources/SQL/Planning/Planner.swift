@@ -1,7 +1,7 @@
 // From meaning to a way to compute it.
 //
 // Predicates go down as far as their slots allow; a table is read by the cheapest of its own order and its indexes; inner
-// joins are ordered greedily, cheapest first, and joined by hash, by index lookups or by loops; an order that a scan gives
+// joins are ordered greedily, cheapest first, and joined by hash, merge, index lookups or loops; an order that a scan gives
 // anyway is not sorted again. Costs count rows read in order as 1.
 //
 // 1. A predicate is tested exactly once on every row for which the query needs it, or implied by an index bound.
@@ -30,6 +30,10 @@ final class Planner {
   private(set) var isTooDeep = false
   /// `enable_memoize`.
   var mayMemoize = true
+  /// `enable_mergejoin`.
+  var mayMerge = true
+  /// How many more derived tables may be planned again, to be merged.
+  var mergedSidesLeft = 32
   var workMemoryBytes = 0
   /// A serializable transaction remembers each row that an index names, which costs about as much as to search for it.
   var takesNeighbours = true
@@ -99,6 +103,7 @@ final class Planner {
     static let test = 0.3
     static let hashBuild = 3.5
     static let hashProbe = 1.8
+    static let merge = 1.0
     static let output = 0.3
     static let compare = 0.25
     /// Two rows that are tried with each other.

@@ -158,6 +158,7 @@ extension PlannedStatement {
           hasher.combine(path.index?.storage ?? plan.scan.table.storage)
         case .hashJoin: hasher.combine(1)
         case .sort, .topN: hasher.combine(2)
+        case .mergeJoin: hasher.combine(3)
         default: break
         }
       }

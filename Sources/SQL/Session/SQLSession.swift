@@ -489,6 +489,7 @@ package final class SQLSession {
       self.glance(at: table)
     }
     planner.mayMemoize = settings.isOn("enable_memoize")
+    planner.mayMerge = settings.isOn("enable_mergejoin")
     planner.workMemoryBytes = workMemoryBytes
     planner.takesNeighbours = transaction?.isolation != .serializable
     planner.rowsRead = rows

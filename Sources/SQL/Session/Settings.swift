@@ -99,6 +99,7 @@ struct Settings: Sendable {
         "cursor_tuple_fraction", .real, "0.1",
         "Sets the planner's estimate of the fraction of a cursor's rows that will be retrieved."),
       make("enable_memoize", .boolean, "on", "Enables the planner's use of memoization."),
+      make("enable_mergejoin", .boolean, "on", "Enables the planner's use of merge join plans."),
       make("enable_nestloop", .boolean, "on", "Enables the planner's use of nested-loop join plans."),
       make("enable_seqscan", .boolean, "on", "Enables the planner's use of sequential-scan plans."),
       make(
