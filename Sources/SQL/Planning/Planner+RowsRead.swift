@@ -18,8 +18,8 @@ enum RowsRead {
 extension Planner {
   /// `whole`, or a plan that gives the rows that will be read sooner.
   func forRowsRead(_ query: LogicalPlan, needed: SlotSet, otherwise whole: PlanNode) -> PlanNode {
-    // A cursor that calls stable or volatile functions runs to its end when it is opened.
-    guard rowsRead == .first || rowsRead == .byCursor && binder.routineVolatility == .immutable else { return whole }
+    // A cursor that calls volatile functions runs to its end when it is opened.
+    guard rowsRead == .first || rowsRead == .byCursor && binder.routineVolatility != .volatile else { return whole }
     let taken = rowsRead == .first ? 1 : max(1, whole.rows * cursorFraction)
     guard taken < whole.rows, whole.startup > 3 * Replanning.planningCost else { return whole }
     func cost(_ node: PlanNode) -> Double { node.startup + (node.cost - node.startup) * taken / whole.rows }

@@ -1,5 +1,4 @@
 internal import Syntax
-internal import Transactions
 internal import Values
 
 // The rows of a cursor, or of a portal that is executed with a row limit: computed as they are asked for.
@@ -8,65 +7,11 @@ internal import Values
 //   ─────────────────────────▶ stream, suspended ───────▶ rows that were kept ◀── the rest is computed
 //
 // A query that writes nothing is suspended between the calls, with a view of the transaction as it was when it began
-// (ReadView.swift); one that locks rows only at read committed. Any other is run to its end at once, and its rows are kept.
+// (RowStream.swift); one that locks rows only at read committed. Any other is run to its end at once, and its rows are kept.
 //
 // 1. A cursor that may be read backwards keeps the rows that were read (KeptRows.swift: beyond work_mem in a file); one
 //    that goes forward alone, and a portal, keep nothing.
 // 2. An error ends the stream: what comes after it is refused.
-
-/// A query under way, a row at a time.
-final class RowStream {
-  private let runner: StatementRunner
-  private let view: ReadView
-  private var isOpen = true
-  private var hasFailed = false
-  /// While it computes a row: a function that it calls may name its cursor.
-  private(set) var isRunning = false
-
-  /// Begins the query.
-  init(_ runner: StatementRunner, _ session: SQLSession, _ parameters: [Datum]) throws(SQLError) {
-    self.runner = runner
-    guard let transaction = session.transaction else { preconditionFailure("a query runs in a transaction") }
-    let view = try sqlErrors { () throws(TransactionError) in try ReadView(transaction) }
-    self.view = view
-    do throws(SQLError) {
-      try view.reading { () throws(SQLError) in try runner.open(session, parameters) }
-    } catch {
-      close()
-      throw error
-    }
-  }
-
-  deinit { close() }
-
-  /// The row that `next` came to; valid until it is called again.
-  var row: ValueBuffer { runner.output }
-
-  /// Moves to the next row; false at the end.
-  func next() throws(SQLError) -> Bool {
-    guard !hasFailed else { throw SQLError(.objectNotInState, "the cursor cannot be run: its query has failed") }
-    guard isOpen else { return false }
-    isRunning = true
-    defer { isRunning = false }
-    do throws(SQLError) {
-      if try view.reading({ () throws(SQLError) in try runner.next() }) { return true }
-    } catch {
-      hasFailed = true
-      close()
-      throw error
-    }
-    close()
-    return false
-  }
-
-  /// Lets go of everything. Idempotent.
-  func close() {
-    guard isOpen else { return }
-    isOpen = false
-    runner.close()
-    view.close()
-  }
-}
 
 /// Rows by their place, from 1 on; see the head of the file.
 final class CursorRows {

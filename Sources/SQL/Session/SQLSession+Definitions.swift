@@ -86,6 +86,7 @@ extension SQLSession {
   func define(
     _ statement: Syntax.Statement, _ prepared: PreparedStatement, _ parameters: [Datum], _ sink: any ResultSink
   ) throws(SQLError) -> String {
+    try finishStableStreams()
     let outer = definitionStart
     defer { definitionStart = outer }
     func run(_ sink: any ResultSink) throws(SQLError) -> String {

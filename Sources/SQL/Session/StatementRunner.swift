@@ -31,6 +31,8 @@ final class StatementRunner {
   @safe @exclusivity(unchecked) var replanning: Replanning?
   /// Who has it open, from `open` to `close`, or to the session's end. A weak reference would slow down every other.
   unowned(unsafe) var reader: SQLSession?
+  /// Of a suspended query that calls stable functions.
+  weak var stream: RowStream?
 
   init(
     _ plan: PlannedStatement, _ session: SQLSession, locking lockedTables: [TableLock] = [],
@@ -132,11 +134,9 @@ final class StatementRunner {
 
   /// Whether other statements may come between its rows: it writes nothing, and reads no older version, which is kept for the
   /// statement alone. From repeatable read on one that locks may have to run again.
-  ///
-  /// Stable functions would read tables with the rights of whoever fetches, and by definitions newer than the query's snapshot.
   func canBeSuspended(in transaction: Transaction?) -> Bool {
-    guard let transaction, !modifies, !state.isViewed, !readsOlderVersions else { return false }
-    return !state.takesLocks || transaction.isolation == .readCommitted && !transaction.isReadOnly
+    guard let transaction, !modifies, plan.routineVolatility != .volatile, !readsOlderVersions else { return false }
+    return !state.takesLocks || !state.isViewed && transaction.isolation == .readCommitted && !transaction.isReadOnly
   }
 
   /// Whether it changes rows, itself or in WITH.

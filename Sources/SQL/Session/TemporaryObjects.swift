@@ -273,6 +273,7 @@ extension SQLSession {
 
   /// DISCARD TEMP.
   func discardTemporary() throws(SQLError) {
+    try finishStableStreams()
     guard let objects = temporary else { return }
     let catalog = try catalog()
     let all = objects.relations.compactMap { catalog.relation($0) }
