@@ -188,3 +188,13 @@ SELECT sum((SELECT sum(spent) FROM visit WHERE guest = v.id)) FROM visit v;
 BEGIN ISOLATION LEVEL SERIALIZABLE;
 SELECT sum((SELECT sum(spent) FROM visit WHERE guest = v.id)) FROM visit v WHERE id <= 20000;
 COMMIT;
+
+-- 52 the first rows of a full join
+SELECT v.id, w.id FROM visit v FULL JOIN visit w ON w.id = v.id LIMIT 20;
+
+-- 53 the first rows of two summaries side by side
+SELECT * FROM (SELECT guest, count(*) FROM visit GROUP BY 1 ORDER BY 1 OFFSET 0) a
+  JOIN (SELECT id, spent FROM visit ORDER BY 1 OFFSET 0) b ON b.id = a.guest ORDER BY a.guest LIMIT 20;
+
+-- 54 what differs between two tables with one key
+SELECT count(*) FROM visit v FULL JOIN visit w USING (id) WHERE v.code IS DISTINCT FROM w.code;

@@ -141,7 +141,7 @@ final class MergeJoinSource: EvaluatingSource {
   /// Negative where the left row comes first; nil where nothing more can come out.
   @inline(__always)
   private func compareSides() throws(SQLError) -> Int? {
-    guard try left.settle() else { return try kind == .full && right.settle() ? 1 : nil }
+    guard try left.settle() else { return if kind == .full, try right.settle() { 1 } else { nil } }
     guard try right.settle() else { return kind.givesLoneLeftRows ? -1 : nil }
     return compare(left.keys, right.keys)
   }
@@ -201,8 +201,11 @@ final class MergeJoinSource: EvaluatingSource {
     if position < group.count {
       try showKept()
     } else {
-      guard try position == 0 || right.settle() && compare(right.keys, groupKeys) == 0 else { return false }
-      if position == 0 { right.show() }
+      if position == 0 {
+        right.show()
+      } else {
+        guard try right.settle(), compare(right.keys, groupKeys) == 0 else { return false }
+      }
       right.isSpent = true
       try group.append(frame, right.slots)
       if marksPartners { havePartners.append(false) }

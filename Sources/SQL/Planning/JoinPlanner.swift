@@ -551,7 +551,7 @@ final class JoinPlanner {
       zip(b.node.order, plan.keys).allSatisfy({ own, key in
         cluster.areEqual(own.expression, key.right.expression)
           && Planner.satisfies([own.by(key.right.expression)], [key.right])
-      }), case let keys = keyCounts(plan, a.node, b.node), 3 * keys.left >= keys.right,
+      }), case let keys = planner.keyCounts(plan, a.node, b.node), 3 * keys.left >= keys.right,
       join.kind.givesLoneLeftRows || 3 * keys.right >= keys.left
     else { return nil }
     return planner.mergeJoin(plan, a.node, b.node, rows: join.rows)
@@ -567,17 +567,12 @@ final class JoinPlanner {
     else { return nil }
     var node = planner.mergeJoin(plan, a.node, right, rows: join.rows)
     // The right rows without a partner may all come first.
-    let keys = keyCounts(plan, a.node, right)
-    node.startup += (right.cost - right.startup) * max(0, 1 - keys.left / keys.right)
+    let keys = planner.keyCounts(plan, a.node, right)
+    let passing = order.relations.enumerated().reduce(1.0) { share, own in
+      a.set & bit(own.offset) == 0 ? share : share * min(1, own.element.rows / max(own.element.total, 1))
+    }
+    node.startup += (right.cost - right.startup) * (1 - min(passing, keys.left / keys.right))
     return node
-  }
-
-  /// How many different keys each side has.
-  private func keyCounts(_ plan: MergeJoinPlan, _ left: PlanNode, _ right: PlanNode) -> (left: Double, right: Double) {
-    (
-      planner.groups(plan.keys.map(\.left.expression), of: left.rows),
-      planner.groups(plan.keys.map(\.right.expression), of: right.rows)
-    )
   }
 }
 

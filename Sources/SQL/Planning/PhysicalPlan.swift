@@ -307,7 +307,8 @@ extension PhysicalOperator {
     case .hashJoin(_, let probe, let build, _, _, _, _): [probe, build]
     case .append(let parts, _): parts.map(\.plan)
     case .members(let members): members.parts.map(\.plan)
-    case .setOperation(_, let left, let right), .recursive(_, let left, let right), .mergeJoin(_, let left, let right): [left, right]
+    case .setOperation(_, let left, let right), .recursive(_, let left, let right), .mergeJoin(_, let left, let right):
+      [left, right]
     }
   }
 }

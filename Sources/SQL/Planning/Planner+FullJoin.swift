@@ -23,10 +23,15 @@ extension Planner {
     else { return hashed }
 
     let keys = conditions.compactMap { hashKey($0, leftSlots, rightSlots) }
-    let asked = wanted.map { want in keys.first { $0.isMerged(in: want.expression) }.map { want.by($0.probe) } }
-      .prefix { $0 != nil }.compactMap(\.self)
-    let order = asked.isEmpty ? a.order.prefix { own in keys.contains { $0.probe.isSame(as: own.expression) } } : asked[...]
-    let others = keys.filter { key in !order.contains { $0.expression.isSame(as: key.probe) } }.map { SortKey($0.probe) }
+    let asked = wanted.map { want in
+      keys.first { want.expression.isEither($0.probe, $0.build) }.map { want.by($0.probe) }
+    }
+    .prefix { $0 != nil }.compactMap(\.self)
+    let order =
+      asked.isEmpty ? a.order.prefix { own in keys.contains { $0.probe.isSame(as: own.expression) } } : asked[...]
+    let others = keys.filter { key in !order.contains { $0.expression.isSame(as: key.probe) } }.map {
+      SortKey($0.probe)
+    }
     guard let merge = mergePlan(.full, along: order + others, leftSlots, rightSlots, conditions, needed: above) else {
       return hashed
     }
@@ -34,13 +39,16 @@ extension Planner {
     let taken = below.count == filters.count && (wanted.isEmpty || !asked.isEmpty) ? limit : nil
     func side(_ known: PlanNode, _ rows: LogicalPlan, _ order: [SortKey], _ filters: [TypedExpression]) -> PlanNode? {
       if Planner.satisfies(known.order, order) { return known }
-      return taken == nil && asked.isEmpty ? nil : replanned(rows, in: order, needed: inner, filters: filters, limit: taken)
+      return taken == nil && asked.isEmpty
+        ? nil : replanned(rows, in: order, needed: inner, filters: filters, limit: taken)
     }
     guard let x = side(a, left, merge.keys.map(\.left), below.map(\.left)),
       let y = side(b, right, merge.keys.map(\.right), below.map(\.right))
     else { return hashed }
     var merged = filtered(mergeJoin(merge, x, y, rows: rows), filters)
-    merged.order = Array(wanted.prefix(min(asked.count, merge.keys.count)))
+    merged.order = zip(wanted.prefix(asked.count), merge.keys).prefix {
+      $0.expression.isEither($1.left.expression, $1.right.expression)
+    }.map(\.0)
     func cost(_ node: PlanNode) -> Double {
       (Planner.satisfies(node.order, wanted) ? node : sorted(node, wanted, saved: [])).cost(of: taken)
     }
@@ -67,10 +75,10 @@ extension Planner {
   }
 }
 
-extension HashKey {
-  /// Whether an expression is the one of the two that is not null, as USING makes it.
-  fileprivate func isMerged(in expression: TypedExpression) -> Bool {
-    guard case .coalesce(let parts) = expression.node, parts.count == 2 else { return false }
-    return [probe, build].allSatisfy { own in parts.contains { $0.withoutRelabel.isSame(as: own.withoutRelabel) } }
+extension TypedExpression {
+  /// Whether it is the one of two that is not null, as USING makes it.
+  fileprivate func isEither(_ a: TypedExpression, _ b: TypedExpression) -> Bool {
+    guard case .coalesce(let parts) = node, parts.count == 2 else { return false }
+    return [a, b].allSatisfy { own in parts.contains { $0.withoutRelabel.isSame(as: own.withoutRelabel) } }
   }
 }

@@ -46,10 +46,19 @@ extension Planner {
 
   /// Both sides must be in the order of their keys.
   func mergeJoin(_ plan: MergeJoinPlan, _ left: PlanNode, _ right: PlanNode, rows: Double) -> PlanNode {
-    PlanNode(
+    let keys = keyCounts(plan, left, right)
+    let pairs = plan.condition == nil ? 0 : left.rows * right.rows / max(keys.left, keys.right)
+    // As for a hash join, a few for each row do not count.
+    let trying = max(0, pairs - 8 * max(left.rows, right.rows)) * Cost.pair
+    return PlanNode(
       .mergeJoin(plan, left: left, right: right), rows: rows, startup: left.startup + right.startup,
-      cost: left.cost + right.cost + (left.rows + right.rows) * Cost.merge + rows * Cost.output,
+      cost: left.cost + right.cost + (left.rows + right.rows) * Cost.merge + trying + rows * Cost.output,
       order: plan.kind == .full ? [] : left.order)
+  }
+
+  /// How many different keys each side has.
+  func keyCounts(_ plan: MergeJoinPlan, _ left: PlanNode, _ right: PlanNode) -> (left: Double, right: Double) {
+    (groups(plan.keys.map(\.left.expression), of: left.rows), groups(plan.keys.map(\.right.expression), of: right.rows))
   }
 
   /// A side planned once more, for an order; nil where that would double within doubles.
