@@ -42,7 +42,8 @@ struct RoutineState {
   /// How many keys `emptyInPlace` has deleted of each storage.
   var emptiedKeys: [ObjectID: Int] = [:]
   /// What the triggers' functions that run can read of their statement.
-  var transitions: [(tables: [String: SetFunction], rows: [String: KeptRows])] = []
+  var transitions: [Transitions] = []
+  typealias Transitions = (tables: [String: SetFunction], rows: [String: KeptRows])
   var termination = Termination()
 
   /// For a session's end. The plans of a trigger's function that writes to its own table keep that function.

@@ -24,6 +24,8 @@ final class RowStream {
   private let runner: StatementRunner
   private let view: ReadView
   private var surroundings: Surroundings?
+  /// Of the trigger that has opened it, if any: a scan looks for its table only when it begins.
+  private let transitions: [RoutineState.Transitions]
   /// What `finish` has computed, and the next of those rows.
   private var rest: (rows: KeptRows, next: Int)?
   private var isOpen = true
@@ -36,7 +38,7 @@ final class RowStream {
 
   /// Begins the query.
   init(_ runner: StatementRunner, _ session: SQLSession, _ parameters: [Datum]) throws(SQLError) {
-    (self.runner, row) = (runner, runner.output)
+    (self.runner, row, transitions) = (runner, runner.output, session.routines.transitions)
     guard let transaction = session.transaction else { preconditionFailure("a query runs in a transaction") }
     view = try sqlErrors { () throws(TransactionError) in try ReadView(transaction) }
     try running { () throws(SQLError) in try runner.open(session, parameters) }
@@ -50,7 +52,12 @@ final class RowStream {
   @inline(__always)
   private func running<T>(_ body: () throws(SQLError) -> T) throws(SQLError) -> T {
     isRunning = true
-    defer { isRunning = false }
+    let session = transitions.isEmpty ? nil : unsafe runner.reader
+    let outer = session.map { exchange(&$0.routines.transitions, with: transitions) }
+    defer {
+      isRunning = false
+      if let outer { session?.routines.transitions = outer }
+    }
     do throws(SQLError) { return try view.reading(body) } catch {
       hasFailed = true
       close()
@@ -135,12 +142,12 @@ extension SQLSession {
 
   fileprivate func within(_ earlier: RowStream.Surroundings, _ body: () throws(SQLError) -> Void) throws(SQLError) {
     let (now, local, lasting) = (surroundings, localSettings, routines.lastingSettings)
-    _ = settings.restore(earlier.values)
+    _ = settings.replace(by: earlier.values)
     (routines.definers, routines.isRestricted) = (earlier.definers, earlier.isRestricted)
     let generation = settings.generation
     defer {
       let mayHaveReported = generation != settings.generation
-      for name in settings.restore(now.values) where mayHaveReported { report(name) }
+      for name in settings.replace(by: now.values) where mayHaveReported { report(name) }
       (routines.definers, routines.isRestricted) = (now.definers, now.isRestricted)
       (localSettings, routines.lastingSettings) = (local, lasting)
     }

@@ -51,7 +51,7 @@ extension SQLSession {
     var statement = explain.statement
     var (values, types) = (parameters, prepared.bindingTypes)
     var made: Syntax.CreateTableAs?
-    try finishStableStreams()
+    if analyze { try finishStableStreams() }
     let definition = DefinitionRunner(self, sink, prepared, parameters)
     if case .createTableAs(let create) = statement {
       if analyze { try beginDefinition() }

@@ -514,6 +514,14 @@ struct Settings: Sendable {
     }
     return changed
   }
+  /// The same, and those of applications' own are there only if `other` has them.
+  mutating func replace(by other: SettingValues) -> [String] {
+    let changed = Set((values.all + other.all).map(\.key)).filter { name in
+      values[name].map { !Self.isSame($0, other[name]) } ?? true
+    }
+    for name in changed { store(name, other[name]) }
+    return changed.sorted()
+  }
   private func isOwn(_ name: String) -> Bool { values[name] != nil && Settings.byName[name] == nil }
   /// Those that RESET would change.
   var changedNames: [String] { values.all.compactMap { Self.isSame($1, initial[$0] ?? Self.defaults[$0]) ? nil : $0 } }
