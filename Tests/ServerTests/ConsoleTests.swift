@@ -157,6 +157,24 @@ import Testing
     #expect(Page.code(try await page.run("CREATE ROLE eve SUPERUSER", "write=1")) == "42501")
   }
 
+  @Test(arguments: [
+    ("ALTER ROLE ann CREATEDB", 200), ("ALTER ROLE ann PASSWORD 'b'", 401), ("ALTER ROLE ann NOLOGIN", 401),
+    ("ALTER ROLE ann VALID UNTIL '2001-01-01'", 401), ("DROP ROLE ann; CREATE ROLE ann LOGIN PASSWORD 'a'", 401),
+  ])
+  func aTokenEndsWithWhatItWasGivenFor(_ change: String, _ status: Int) async throws {
+    let page = try Page { $0.authentication = .scram }
+    try page.running.database.execute("CREATE ROLE ann LOGIN PASSWORD 'a'")
+    #expect(try await page.login("ann", password: "a") == 200)
+    try page.running.database.execute(change)
+    #expect(await page.ask(page.request("POST", "/console/api/query", "", "SELECT 1")).status == status)
+  }
+
+  @Test func thePagesOwnQueriesCallNoNamesakes() async throws {
+    let page = try Page()
+    #expect(try await page.login() == 200)
+    #expect(Page.rows(try await page.run("SHOW search_path", "system=1")) == [["pg_catalog"]])
+  }
+
   // MARK: Statements
 
   @Test func statementsAreBoundedAndReadOnlyUnlessTold() async throws {

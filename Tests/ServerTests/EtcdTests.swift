@@ -470,4 +470,84 @@ import Testing
     let page = ["authorization": token, "origin": "http://127.0.0.1:7434"]
     #expect(try await etcd.answer("/v3/kv/range", ["key": "eA=="], page).status == 403)
   }
+
+  // MARK: Rights
+
+  /// A gateway with its tables, and the token of a role that may read them.
+  private func reader() async throws -> (etcd: Gateway, token: [String: String]) {
+    let etcd = try Gateway()
+    _ = try await etcd.put("x", "0")
+    try etcd.running.database.execute(
+      "CREATE ROLE ann LOGIN PASSWORD 'a'; GRANT USAGE ON SCHEMA etcd TO PUBLIC; GRANT SELECT ON ALL TABLES IN SCHEMA etcd TO PUBLIC"
+    )
+    let token = try await etcd.ask("auth/authenticate", ["name": "ann", "password": "a"])["token"]
+    return (etcd, ["authorization": try #require(token as? String)])
+  }
+
+  @Test(arguments: ["ALTER ROLE ann PASSWORD 'b'", "ALTER ROLE ann NOLOGIN", "DROP ROLE ann; CREATE ROLE ann LOGIN"])
+  func aTokenEndsWithWhatItWasGivenFor(_ change: String) async throws {
+    let (etcd, token) = try await reader()
+    #expect(try await etcd.answer("/v3/kv/range", ["key": "eA=="], token).status == 200)
+    try etcd.running.database.execute(change)
+    #expect(try await etcd.answer("/v3/kv/range", ["key": "eA=="], token).body.contains("invalid auth token"))
+  }
+
+  @Test(arguments: [
+    "REVOKE SELECT ON etcd.event FROM PUBLIC; GRANT SELECT (key) ON etcd.event TO ann",
+    "REVOKE SELECT ON etcd.kv FROM PUBLIC",
+    "ALTER TABLE etcd.event ENABLE ROW LEVEL SECURITY", "DROP ROLE ann",
+  ])
+  func aWatchNeedsItsRightsThroughout(_ change: String) async throws {
+    let (etcd, token) = try await reader()
+    let start = try await etcd.put("x", "1")
+    let wish: [String: Any] = ["key": "eA==", "prev_kv": true, "start_revision": "\(start)"]
+    let heard = try Heard(try await etcd.answer("/v3/watch", wish, token))
+    #expect(try await etcd.until { !heard.events.isEmpty })
+    try etcd.running.database.execute(change)
+    #expect(try await etcd.until { heard.events.last == "!" })
+    guard let stream = try await etcd.answer("/v3/watch", ["key": "eA==", "prev_kv": true], token).stream else {
+      return
+    }
+    #expect(try await etcd.until { stream.isOver })
+    #expect(String(decoding: stream.take().bytes, as: UTF8.self).hasPrefix("{\"error\""))
+  }
+
+  @Test(arguments: [
+    "SELECT synod_release_lease('etcd/1', 1)", "SELECT synod_acquire_lease('etcd/2', '1 day')", "NOTIFY etcd",
+  ])
+  func leasesAndEventsAreTheWriters(_ statement: String) async throws {
+    let (etcd, _) = try await reader()
+    let error = #expect(throws: (any Error).self) {
+      try etcd.running.database.execute("SET LOCAL ROLE ann; " + statement)
+    }
+    #expect(error.map { "\($0)" }?.contains("permission denied for table") == true)
+  }
+
+  @Test func namesakesOfFunctionsAreNotCalled() async throws {
+    let etcd = try Gateway()
+    try etcd.running.database.execute(
+      """
+      CREATE FUNCTION pg_notify(text, text) RETURNS int RETURN 1 / (random() * 0)::int;
+      CREATE ROLE ann LOGIN SUPERUSER; ALTER ROLE ann SET search_path = public, pg_catalog
+      """)
+    let token = try #require(try await etcd.ask("auth/authenticate", ["name": "ann"])["token"] as? String)
+    #expect(try await etcd.answer("/v3/kv/put", ["key": "eA=="], ["authorization": token]).status == 200)
+  }
+
+  @Test func watchesGoOnPastOtherWords() async throws {
+    let etcd = try Gateway()
+    let start = try await etcd.put("x", "1")
+    try etcd.running.database.execute("NOTIFY etcd; NOTIFY etcd, '9999999999999999999'")
+    _ = try await etcd.put("x", "2")
+    let heard = try Heard(try await etcd.answer("/v3/watch", ["key": "eA==", "start_revision": "\(start)"]))
+    #expect(try await etcd.until { heard.events == ["x=1", "x=2"] })
+  }
+
+  @Test func anotherRolesSchemaIsNotTakenOver() async throws {
+    let etcd = try Gateway()
+    try etcd.running.database.execute("CREATE ROLE ann; CREATE SCHEMA etcd AUTHORIZATION ann")
+    #expect(try await etcd.answer("/v3/kv/put", ["key": "eA=="]).status == 403)
+    try etcd.running.database.execute("ALTER SCHEMA etcd OWNER TO synod")
+    #expect(try await etcd.put("x", "1") > 0)
+  }
 }

@@ -3,9 +3,8 @@
 import { draw, make, number, put, rowCount, seconds, short, table } from "./page.js";
 import { line } from "./charts.js";
 import { planTree } from "./plan.js";
-import { run } from "./server.js";
+import { run, store } from "./server.js";
 
-const pastKey = "synod past";
 const numeric = new Set([20, 21, 23, 26, 700, 701, 1700]);
 let text = "SELECT now(), version();";
 let mayWrite = false;
@@ -156,15 +155,15 @@ function save(result) {
 
 // ---- what was asked before ----
 
-const past = () => JSON.parse(sessionStorage.getItem(pastKey) ?? "[]");
+const past = () => JSON.parse(sessionStorage.getItem(store.past) ?? "[]");
 
 function remember(statement) {
   const kept = [statement, ...past().filter((other) => other !== statement)].slice(0, 50);
   try {
-    sessionStorage.setItem(pastKey, JSON.stringify(kept));
+    sessionStorage.setItem(store.past, JSON.stringify(kept));
   } catch {
     // The tab's store is full: the oldest are no loss.
-    sessionStorage.setItem(pastKey, JSON.stringify(kept.slice(0, 1).filter((one) => one.length < 10000)));
+    sessionStorage.setItem(store.past, JSON.stringify(kept.slice(0, 1).filter((one) => one.length < 10000)));
   }
   showPast();
 }

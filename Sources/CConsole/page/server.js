@@ -2,7 +2,7 @@
 //
 // The token lives in this tab alone (sessionStorage) and goes with it. Other sites' pages find no cookie to use.
 
-const store = { token: "synod token", user: "synod user" };
+export const store = { token: "synod token", user: "synod user", past: "synod past" };
 let loggingIn = null;
 
 /** An error that the server told: {code, message, detail, hint, position}. */
@@ -35,10 +35,11 @@ export async function ask(path, { method = "GET", body, isOpen = false, signal =
 }
 
 /** Runs statements: {results: [{columns, rows, tag, more, notices, milliseconds}], error, wasOpen}. */
-export function run(text, { rows = 500, write = false, here = false, timeout, signal } = {}) {
+export function run(text, { rows = 500, write = false, here = false, system = false, timeout, signal } = {}) {
   const query = new URLSearchParams({ rows });
   if (write) query.set("write", "1");
   if (here) query.set("here", "1");
+  if (system) query.set("system", "1");
   if (timeout) query.set("timeout", timeout);
   return ask(`query?${query}`, { method: "POST", body: text, signal });
 }
@@ -52,7 +53,7 @@ export const noteLeader = (isThere) => (hasLeader = isThere);
  * one this node tells what it has itself.
  */
 export async function rows(text, options = {}) {
-  const told = await run(text, { timeout: 5000, here: !hasLeader, ...options });
+  const told = await run(text, { timeout: 5000, here: !hasLeader, system: true, ...options });
   if (told.error) throw new Refusal(told.error);
   const { columns, rows } = told.results[0];
   return rows.map((row) => Object.fromEntries(columns.map((column, place) => [column.name, row[place]])));
@@ -63,6 +64,7 @@ export const user = () => sessionStorage.getItem(store.user) ?? "synod";
 export async function logout() {
   await ask("logout", { method: "POST" }).catch(() => {});
   sessionStorage.removeItem(store.token);
+  sessionStorage.removeItem(store.past);
   location.reload();
 }
 
@@ -87,6 +89,7 @@ async function tryLogin(name, password) {
   });
   const told = await answer.json();
   if (answer.ok) {
+    if (told.user !== user()) sessionStorage.removeItem(store.past);
     sessionStorage.setItem(store.token, told.token);
     sessionStorage.setItem(store.user, told.user);
     return null;

@@ -12,6 +12,8 @@ package enum PredefinedRole {
   package static let databaseOwner = ObjectID(6171)
   static let readAllData = ObjectID(6181)
   static let writeAllData = ObjectID(6182)
+  static let signalBackend = ObjectID(4200)
+  static let checkpoint = ObjectID(4544)
   /// pg_monitor and pg_read_all_stats.
   static let statisticsReaders: Set<ObjectID> = [ObjectID(3373), ObjectID(3375)]
   static let all: [RoleDescriptor] = [

@@ -122,7 +122,7 @@ extension SystemCatalog {
       let deferred = Set((context.manager?.deferredSessions ?? []).map { Int64(bitPattern: $0) })
       let maySee = context.statementReader()
       return (context.server?.activities() ?? []).map { session in
-        guard maySee(session.user) else {
+        guard maySee(context.catalog.role(ObjectID(session.userID))?.name ?? "") else {
           return [
             int(5), text(context.database), .int(session.process), .null, .int(Int64(session.userID)),
             text(session.user), text(session.applicationName), .null, .null, .null, .null, .null, .null, .null, .null,
@@ -305,7 +305,7 @@ private enum ServerCall {
     return Value(true)
   }
 
-  /// Asks the server to act on a session, which the caller must own or be a superuser for.
+  /// Asks the server to act on a session, of a role whose rights the caller has, or by `pg_signal_backend`.
   static func signal(
     _ process: Int64, _ context: EvaluationContext, _ act: (any ActivityProvider, Int64) -> Bool
   ) throws(SQLError) -> Value {
@@ -316,8 +316,11 @@ private enum ServerCall {
         SQLNotice(.warning, SQLError(SQLState(rawValue: "01000"), "PID \(process) is not a PostgreSQL server process")))
       return Value(false)
     }
-    let isSuperuser = system.catalog.role(named: system.user)?.isSuperuser ?? false
-    guard isSuperuser || target.user == system.user else {
+    let (rights, role) = (try state.services.rights(), ObjectID(target.userID))
+    guard rights.isSuperuser || system.catalog.role(role)?.isSuperuser != true else {
+      throw SQLError(.insufficientPrivilege, "must be a superuser to signal a superuser's process")
+    }
+    guard rights.owns(role) || rights.owns(PredefinedRole.signalBackend) else {
       throw SQLError(
         .insufficientPrivilege, "must be a member of the role whose process is being signaled")
     }

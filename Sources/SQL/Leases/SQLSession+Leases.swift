@@ -41,7 +41,7 @@ extension SQLSession {
       let fence = try Fence(text)
       return fence.name == name ? Int64(clamping: fence.token) : nil
     case .renew(let name, let token):
-      try checkLeasing(name)
+      try checkLeasing(name, inEtcd: .select)
       return try database.leases.renew(name, UInt64(clamping: token), session: id) ? 1 : 0
     case .release(let name, let token):
       try checkLeasing(name)
@@ -61,7 +61,8 @@ extension SQLSession {
     }
   }
 
-  private func checkLeasing(_ name: String) throws(SQLError) {
+  private func checkLeasing(_ name: String, inEtcd privileges: Privileges = [.insert, .delete]) throws(SQLError) {
+    if name.utf8.starts(with: "etcd/".utf8) { try require(anyOf: privileges, onEtcd: "lease") }
     guard (1...Lease.largestNameSizeBytes).contains(name.utf8.count) else {
       throw SQLError(.invalidParameterValue, "the name of a lease has 1 to 255 bytes")
     }

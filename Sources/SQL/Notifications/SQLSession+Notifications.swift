@@ -124,6 +124,7 @@ extension SQLSession {
     guard payload.utf8.count <= NotificationStore.largestPayloadSizeBytes else {
       throw SQLError(.invalidParameterValue, "payload string too long")
     }
+    if channel == "etcd" { try require(anyOf: .insert, onEtcd: "event") }
     try makeNotifications().say(NotificationText(channel: channel, payload: payload))
   }
 
@@ -134,16 +135,18 @@ extension SQLSession {
   func takeMessages() -> [(topic: String, entry: [UInt8])] {
     guard let notifications, !notifications.messages.isEmpty else { return [] }
     var topics: [String] = []
-    var texts: [String: [[UInt8]]] = [:]
+    // By bytes: to a String two spellings of ä are one.
+    var texts: [[UInt8]: [[UInt8]]] = [:]
     for (topic, text) in notifications.messages {
-      if texts[topic] == nil { topics.append(topic) }
-      texts[topic, default: []].append(text)
+      let name = Array(topic.utf8)
+      if texts[name] == nil { topics.append(topic) }
+      texts[name, default: []].append(text)
     }
     var mark = notifications.mark
     mark.messages = 0
     notifications.goBack(to: mark)
     return topics.flatMap { topic in
-      TopicEntry.encode(texts[topic] ?? [], sent: statementStart).map { (topic, $0) }
+      TopicEntry.encode(texts[Array(topic.utf8)] ?? [], sent: statementStart).map { (topic, $0) }
     }
   }
 

@@ -35,14 +35,18 @@ extension SQLSession {
     if let catalog = database.catalogs.newest(), (try? requireSameUsers(in: catalog)) == nil {
       throw SessionStays(reason: "another role has the name of its own now")
     }
-    var steps: [SessionReplay] = []
+    // The steps are written in UTF-8, and read as the client's statements are.
+    let encoding = settings.value("client_encoding") ?? "UTF8"
+    let isConverted = encoding != "UTF8" || settings.initialValue("client_encoding") != "UTF8"
+    var steps: [SessionReplay] = isConverted ? [.query("SET client_encoding = 'UTF8'")] : []
     var authorization: String?
-    var role: String?
+    // The new session may have begun in a role that is stored for its user.
+    steps.append(.query("SET ROLE NONE"))
     for (name, value) in settings.values.all.sorted(by: { $0.key < $1.key }) where value != settings.initialValue(name)
     {
       switch name {
       case "session_authorization": authorization = value
-      case "role": role = value
+      case "role", "client_encoding": break
       default:
         guard Settings.byName[name]?.isFixed != true, !name.hasPrefix("transaction_") else { continue }
         steps.append(.query("SELECT pg_catalog.set_config(\(Self.quoted(name)), \(Self.quoted(value)), false)"))
@@ -67,7 +71,8 @@ extension SQLSession {
     }
     // Rights were checked for whoever prepared; what follows may have fewer.
     if let authorization { steps.append(.query("SET SESSION AUTHORIZATION \(SQLWriter.quoted(authorization))")) }
-    if let role { steps.append(.query("SET ROLE \(role == "none" ? "NONE" : SQLWriter.quoted(role))")) }
+    if let role = settings.value("role"), role != "none" { steps.append(.query("SET ROLE \(SQLWriter.quoted(role))")) }
+    if isConverted { steps.append(.query("SET client_encoding = \(Self.quoted(encoding))")) }
     if let listening = replayOfListening() { steps.append(.query(listening)) }
     return steps
   }

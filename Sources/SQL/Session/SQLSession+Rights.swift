@@ -59,16 +59,7 @@ extension SQLSession {
   func authorize(_ name: String, _ value: String) throws(SQLError) -> String {
     switch Settings.folded(name) {
     case "role":
-      if value == "none" { return value }
-      let catalog = try catalog()
-      guard let role = catalog.role(named: value) else {
-        throw SQLError(.invalidParameterValue, "role \"\(value)\" does not exist")
-      }
-      let own = catalog.role(named: sessionUser)
-      guard let own, own.isSuperuser || catalog.memberships(own, inheritedOnly: false).contains(role.id) else {
-        throw SQLError(.insufficientPrivilege, "permission denied to set role \"\(value)\"")
-      }
-      if value != loginUser { identities[value] = role.id }
+      if value != "none" { try authorize(role: value, in: try catalog()) }
       return value
     case "session_authorization":
       let catalog = try catalog()
@@ -85,16 +76,29 @@ extension SQLSession {
     }
   }
 
+  func authorize(role name: String, in catalog: CatalogSnapshot) throws(SQLError) {
+    if name == "none" { return }
+    guard let role = catalog.role(named: name) else {
+      throw SQLError(.invalidParameterValue, "role \"\(name)\" does not exist")
+    }
+    let own = catalog.role(named: sessionUser)
+    guard let own, own.isSuperuser || catalog.memberships(own, inheritedOnly: false).contains(role.id) else {
+      throw SQLError(.insufficientPrivilege, "permission denied to set role \"\(name)\"")
+    }
+    if name != loginUser { identities[name] = role.id }
+  }
+
   /// - Throws: 42501 where only a superuser may set it, for himself or for others.
   func requireRight(toSet name: String) throws(SQLError) {
-    do throws(SQLError) { try SQLSession.refusePrivileged(name) } catch {
+    do throws(SQLError) { try refusePrivileged(name) } catch {
       guard try rights().isSuperuser else { throw error }
     }
   }
 
-  static func refusePrivileged(_ name: String) throws(SQLError) {
+  func refusePrivileged(_ name: String) throws(SQLError) {
     let lower = Settings.folded(name)
-    guard lower != "session_replication_role", lower != "max_prepared_transactions" else {
+    let isBound = lower == "temp_file_limit" && settings.initialValue(lower) != "-1"
+    guard lower != "session_replication_role", lower != "max_prepared_transactions", !isBound else {
       throw SQLError(.insufficientPrivilege, "permission denied to set parameter \"\(name)\"")
     }
   }
@@ -129,14 +133,12 @@ extension SQLSession {
 
 extension SQLDatabase {
   /// Why `role` may not come in although it is who it says; nil if it may: LOGIN and CONNECT are asked.
-  package func refusal(of role: RoleDescriptor) throws(SQLError) -> SQLError? {
+  package func refusal(of role: RoleDescriptor, in catalog: CatalogSnapshot) -> SQLError? {
     guard role.canLogin else {
       return SQLError(
         SQLState(rawValue: "28000"), "role \"\(role.name)\" is not permitted to log in")
     }
-    // This node's own state: a follower lets clients in without its leader.
-    let rights = Rights(role, try newestCatalog())
-    guard rights.onDatabase.contains(.connect) else {
+    guard Rights(role, catalog).onDatabase.contains(.connect) else {
       return SQLError(
         .insufficientPrivilege, "permission denied for database \"\(self.options.name)\"",
         detail: "User does not have CONNECT privilege.")

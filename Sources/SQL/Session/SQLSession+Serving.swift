@@ -7,11 +7,28 @@ extension SQLSession {
   ///
   /// - Parameter isAsked: the client asks for it, and needs the right to set it.
   package func setStartup(_ name: String, to value: String, isAsked: Bool = false) throws(SQLError) {
-    if isAsked, settings.value("is_superuser") != "on" { try SQLSession.refusePrivileged(name) }
-    if name.lowercased() == "role" || name.lowercased() == "session_authorization" {
+    if isAsked, settings.value("is_superuser") != "on" { try refusePrivileged(name) }
+    switch Settings.folded(name) {
+    case "session_authorization":
       throw SQLError(.featureNotSupported, "parameter \"\(name)\" cannot be set at start-up")
+    case "role":
+      let catalog = try database.newestCatalog()
+      try authorize(role: value, in: catalog)
+      settings.setInitial(name, value)
+      setSuperuser(catalog.role(named: user)?.isSuperuser == true)
+    default: settings.setInitial(name, try Settings.normalised(name, value))
     }
-    settings.setInitial(name, try Settings.normalised(name, value))
+  }
+
+  /// Before a command of the replication protocol.
+  package func requireReplication() throws(SQLError) {
+    let catalog = try database.newestCatalog()
+    try requireSameUsers(in: catalog)
+    guard let role = catalog.role(named: user), role.isSuperuser || role.isReplication else {
+      throw SQLError(
+        .insufficientPrivilege, "must be superuser or replication role to start walsender",
+        hint: "ALTER ROLE \(user) REPLICATION.")
+    }
   }
 
   /// Tells the client whether it may do everything.

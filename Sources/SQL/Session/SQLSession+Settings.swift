@@ -90,7 +90,7 @@ extension SQLSession {
     if isUser {
       if lower != "role" {
         localSettings["role"] = local ? localSettings["role"] ?? settings.value("role") : nil
-        settings.reset("role")
+        if value == nil { settings.reset("role") } else { settings.set("role", "none") }
       }
       localSettings["is_superuser"] = local ? localSettings["is_superuser"] ?? settings.value("is_superuser") : nil
       try userChanged()

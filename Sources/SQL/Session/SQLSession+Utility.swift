@@ -59,10 +59,10 @@ extension SQLSession {
       return "CREATE EXTENSION"
     case .database(let change): return try self.change(change, sink)
     case .checkpoint:
-      guard try rights().isSuperuser else {
+      guard try rights().owns(PredefinedRole.checkpoint) else {
         throw SQLError(
           .insufficientPrivilege, "permission denied to execute CHECKPOINT command",
-          detail: "Only a superuser may execute this command.")
+          detail: "Only a superuser or a member of pg_checkpoint may execute this command.")
       }
       // What is committed is durable anyway; this moves it from the log into tables.
       let engine = database.manager.storage
@@ -105,10 +105,7 @@ extension SQLSession {
       case .fromCurrent:
         throw SQLError(.featureNotSupported, "SET … FROM CURRENT is not supported")
       case .values(let values):
-        let texts = values.map(SQLSession.text)
-        let value =
-          set.name == "search_path"
-          ? texts.map { SQLWriter.quoted($0) }.joined(separator: ", ") : texts.joined(separator: ", ")
+        let value = SQLSession.text(values, of: set.name)
         switch set.name {
         case "transaction_isolation", "transaction_read_only", "transaction_deferrable":
           try setMode(set.name, value)
@@ -117,6 +114,12 @@ extension SQLSession {
       }
     } catch { throw error.at(position) }
     return "SET"
+  }
+
+  /// What SET makes of its list.
+  static func text(_ values: [Syntax.OptionValue], of setting: String) -> String {
+    let hasNames = Settings.folded(setting) == "search_path"
+    return values.map { hasNames ? SQLWriter.quoted(text($0)) : text($0) }.joined(separator: ", ")
   }
 
   static func text(_ value: Syntax.OptionValue) -> String {

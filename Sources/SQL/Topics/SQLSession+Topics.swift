@@ -33,14 +33,16 @@ extension SQLSession {
     case .done(let consumer, let batch): try finish(batch, of: consumer, name, transaction)
     case .seek(let consumer, let version):
       guard version >= 0 else { throw SQLError(.invalidParameterValue, "a version is not negative") }
-      try store.change(name, consumer, forgetsBatches: true, session: id) {
+      try store.change(name, consumer, forgetsBatches: true, for: try topicCaller()) {
         $0.next = TopicPlace(version: UInt64(version) + 1)
       }
     case .set(let consumer, let tries, let batches):
       guard tries >= 1, batches >= 1 else {
         throw SQLError(.invalidParameterValue, "a consumer has at least one try, and one batch at a time")
       }
-      try store.change(name, consumer, forgetsBatches: false, session: id) { ($0.tries, $0.batches) = (tries, batches) }
+      try store.change(name, consumer, forgetsBatches: false, for: try topicCaller()) {
+        ($0.tries, $0.batches) = (tries, batches)
+      }
     case .restore(let entry, let messages): try restore(messages, as: entry, name, transaction)
     case .restoreConsumer(let consumer, let state): try restore(consumer, state, name, transaction)
     }
@@ -59,6 +61,27 @@ extension SQLSession {
       throw SQLError(.insufficientPrivilege, "must be owner of topic \(name)")
     }
     return topic
+  }
+
+  private func topicCaller() throws(SQLError) -> TopicStore.Caller {
+    TopicStore.Caller(session: id, rights: try rights())
+  }
+
+  func topics(of role: ObjectID) throws(SQLError) -> [(name: String, topic: Topic)] {
+    guard let transaction else { return [] }
+    return try database.topics.topics(transaction).filter { $0.topic.owner == role }
+  }
+
+  func handOverTopics(from old: ObjectID, to new: ObjectID) throws(SQLError) {
+    for case (let name, var topic) in try topics(of: old) {
+      topic.owner = new
+      let key = Topic.key(.topic, name)
+      try sqlErrors { () throws(TransactionError) in
+        _ = try transaction?.lock(key, .update, .wait)
+        // Not one that was dropped or replaced meanwhile.
+        if try transaction?.getLatest(key) == transaction?.get(key) { try transaction?.put(key, topic.encoded) }
+      }
+    }
   }
 
   /// What a trigger tells: whoever may write to the table tells of it, if the table's owner owns the topic.
@@ -157,7 +180,7 @@ extension SQLSession {
     while true {
       let now = EvaluationContext.clock()
       if let received = try database.topics.receive(
-        name, consumer, count: Int(count), holding: holding, now: now, session: id)
+        name, consumer, count: Int(count), holding: holding, now: now, for: try topicCaller())
       {
         return received
       }
@@ -172,7 +195,7 @@ extension SQLSession {
       throw SQLError(.invalidParameterValue, "a batch is held up to 30 days")
     }
     return try database.topics.extend(
-      name, consumer, batch, until: time == 0 ? 0 : EvaluationContext.clock() + time, session: id)
+      name, consumer, batch, until: time == 0 ? 0 : EvaluationContext.clock() + time, for: try topicCaller())
   }
 
   func messages(_ name: String, after version: Int64) throws(SQLError) -> TopicMessages {

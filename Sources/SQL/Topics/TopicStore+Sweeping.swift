@@ -27,12 +27,8 @@ extension TopicStore {
   func sweepAll(now: Int64) throws(SQLError) -> Bool {
     let reading = try begin(isReadOnly: true)
     defer { reading.rollback() }
-    var topics: [(name: String, topic: Topic)] = []
-    try records(Topic.topics, reading) { (key, value) throws(SQLError) in
-      topics.append((String(decoding: key.dropFirst(3), as: UTF8.self), try Topic(decoding: value)))
-    }
     var isMoreDue = false
-    for (name, topic) in topics where topic.keepsTime > 0 || topic.keepsBytes > 0 {
+    for (name, topic) in try topics(reading) where topic.keepsTime > 0 || topic.keepsBytes > 0 {
       if try sweep(name, topic, now: now) { isMoreDue = true }
     }
     return isMoreDue

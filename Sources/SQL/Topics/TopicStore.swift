@@ -19,6 +19,12 @@ package final class TopicStore: Sendable {
     var messages: [TopicMessage]
   }
 
+  /// On whose behalf a consumer is changed.
+  struct Caller {
+    var session: UInt64
+    var rights: Rights
+  }
+
   // MARK: Transactions
 
   /// On behalf of an open transaction, perhaps with the right of way.
@@ -32,6 +38,12 @@ package final class TopicStore: Sendable {
 
   static func missing(_ topic: String) -> SQLError {
     SQLError(.undefinedObject, "topic \"\(topic)\" does not exist", hint: "synod_create_topic() makes one.")
+  }
+
+  /// The topic that the caller has seen may have been dropped since, and its name be another role's.
+  private func requireOwner(of topic: String, _ caller: Caller, _ transaction: Transaction) throws(SQLError) {
+    guard !caller.rights.isSuperuser, let owner = try self.topic(topic, transaction)?.owner else { return }
+    guard caller.rights.owns(owner) else { throw Rights.notOwner("topic", topic) }
   }
 
   /// Locks a consumer: there is one from the first call on, at the oldest message that is kept.
@@ -56,11 +68,12 @@ package final class TopicStore: Sendable {
 
   /// The next messages for a consumer, at most `count`; nil where there are none, or as many batches are out as may be.
   func receive(
-    _ topic: String, _ name: String, count: Int, holding: Int64, now: Int64, session: UInt64
+    _ topic: String, _ name: String, count: Int, holding: Int64, now: Int64, for caller: Caller
   ) throws(SQLError) -> Received? {
-    let transaction = try begin(session: session)
+    let transaction = try begin(session: caller.session)
     defer { transaction.rollback() }
     var consumer = try lockedConsumer(topic, name, transaction)
+    try requireOwner(of: topic, caller, transaction)
     let before = consumer
     let batches = try self.batches(topic, name, transaction)
     var out = Int64(batches.count(where: { $0.until > now }))
@@ -165,10 +178,11 @@ package final class TopicStore: Sendable {
 
   /// Holds a batch for longer; 0 gives it back at once. False if it is not held under the number any more.
   func extend(
-    _ topic: String, _ name: String, _ number: Int64, until: Int64, session: UInt64
+    _ topic: String, _ name: String, _ number: Int64, until: Int64, for caller: Caller
   ) throws(SQLError) -> Bool {
-    let transaction = try begin(session: session)
+    let transaction = try begin(session: caller.session)
     defer { transaction.rollback() }
+    try requireOwner(of: topic, caller, transaction)
     let key = TopicBatch.key(topic, name, number)
     let bytes = try sqlErrors { () throws(TransactionError) -> [UInt8]? in
       guard try transaction.lock(key, .update, .skipLocked) != .skipped else { return nil }
@@ -184,11 +198,12 @@ package final class TopicStore: Sendable {
 
   /// Changes a consumer; `forgetsBatches`: what was given out is not to be done any more.
   func change(
-    _ topic: String, _ name: String, forgetsBatches: Bool, session: UInt64, _ body: (inout TopicConsumer) -> Void
+    _ topic: String, _ name: String, forgetsBatches: Bool, for caller: Caller, _ body: (inout TopicConsumer) -> Void
   ) throws(SQLError) {
-    let transaction = try begin(session: session)
+    let transaction = try begin(session: caller.session)
     defer { transaction.rollback() }
     var consumer = try lockedConsumer(topic, name, transaction)
+    try requireOwner(of: topic, caller, transaction)
     if forgetsBatches {
       // One that is being done is left: it may be the caller who does it.
       for batch in try batches(topic, name, transaction) { _ = try take(batch, topic, name, transaction) }
@@ -212,6 +227,14 @@ package final class TopicStore: Sendable {
   func topic(_ name: String, _ transaction: Transaction) throws(SQLError) -> Topic? {
     let bytes = try sqlErrors { () throws(TransactionError) in try transaction.get(Topic.key(.topic, name)) }
     return if let bytes { try Topic(decoding: bytes) } else { nil }
+  }
+
+  func topics(_ transaction: Transaction) throws(SQLError) -> [(name: String, topic: Topic)] {
+    var topics: [(name: String, topic: Topic)] = []
+    try records(Topic.topics, transaction) { (key, value) throws(SQLError) in
+      topics.append((String(decoding: key.dropFirst(3), as: UTF8.self), try Topic(decoding: value)))
+    }
+    return topics
   }
 
   /// What is out, in the order of the messages.

@@ -29,11 +29,7 @@ extension Connection {
     // What a command has exported lasts until the next.
     if session.status == .idle { session.releaseSnapshots() }
     guard let command = try ReplicationCommand(text) else { return false }
-    guard let role = try services.sql.role(named: session.user), role.isSuperuser || role.isReplication else {
-      throw SQLError(
-        .insufficientPrivilege, "must be superuser or replication role to start walsender",
-        hint: "ALTER ROLE \(session.user) REPLICATION.")
-    }
+    try session.requireReplication()
     switch command {
     case .identifySystem: identifySystem()
     case .createSlot(let name, let plugin, let snapshot): try createSlot(name, plugin, snapshot)

@@ -81,7 +81,8 @@ extension Connection {
     }
     guard let role else { return refused("28000", "role \"\(roleName)\" does not exist") }
     do throws(SQLError) {
-      if let refusal = try services.sql.refusal(of: role) {
+      // This node's own state: a follower lets clients in without its leader.
+      if let refusal = services.sql.refusal(of: role, in: try services.sql.newestCatalog()) {
         return refused(refusal.state.rawValue, refusal.message, detail: refusal.detail)
       }
     } catch { return terminated(WireReport(error)) }
@@ -148,7 +149,13 @@ extension Connection {
     _ session: SQLSession, _ startup: StartupMessage, _ role: RoleDescriptor
   ) throws(SQLError) {
     session.setSuperuser(role.isSuperuser)
-    for (name, value) in role.settings.sorted(by: { $0.key < $1.key }) { try session.setStartup(name, to: value) }
+    for (name, value) in role.settings.sorted(by: { $0.key < $1.key }) {
+      // One that no longer holds must not lock out who could mend it.
+      do throws(SQLError) { try session.setStartup(name, to: value) } catch {
+        services.logger.warning(
+          "stored setting left out", metadata: ["user": "\(roleName)", "name": "\(name)", "reason": "\(error.message)"])
+      }
+    }
     for (name, value) in try StartupOptions.parse(startup["options"] ?? "") {
       try session.setStartup(name, to: value, isAsked: true)
     }

@@ -85,7 +85,9 @@ package final class Console: HTTPService {
       return nil
     }
     if name == "login" { return login(request, server, done) }
-    guard let login = logins.find(request.fields[ConsoleAccess.tokenField] ?? "", from: request.peer.host) else {
+    guard let login = logins.find(request.fields[ConsoleAccess.tokenField] ?? "", from: request.peer.host),
+      server.stillAdmits(login)
+    else {
       done(Self.refusal(401, "28000", "log in first"))
       return nil
     }
@@ -113,6 +115,8 @@ package final class Console: HTTPService {
     var question = ConsoleQuestion(user: user, password: password, statements: [], rowLimit: 0)
     // What this node knows of roles is enough: without a majority nobody could look at what is left.
     question.isOfThisNode = true
+    // Taken before: the password may change right after it was shown.
+    let proof = server.proof(of: user)
     return server.ask(question, as: guest) { [logins] result in
       if let failure = result.failure {
         return done(
@@ -120,7 +124,8 @@ package final class Console: HTTPService {
             json: .object([("error", ConsoleResult.json(failure))]),
             status: failure.sqlState.hasPrefix("28") ? 401 : 503))
       }
-      let token = logins.add(ConsoleLogins.Login(user: user, guest: guest.address), from: request.peer.host)
+      let login = ConsoleLogins.Login(user: user, guest: guest.address, proof: proof ?? server.proof(of: user))
+      let token = logins.add(login, from: request.peer.host)
       done(HTTPAnswer(json: .object([("token", .text(token)), ("user", .text(user))])))
     }
   }
@@ -144,6 +149,7 @@ package final class Console: HTTPService {
     // What the page asks for itself is of no use when it comes late.
     question.timeoutMilliseconds = request.parameter("timeout").flatMap { Int($0) }
     question.isOfThisNode = request.parameter("here") == "1"
+    question.isOfSystem = request.parameter("system") == "1"
     return server.ask(question, as: Guest(address: login.guest, provenRole: login.user)) { result in
       done(HTTPAnswer(json: result.json))
     }

@@ -8,6 +8,8 @@ final class ConsoleLogins: Sendable {
     var user: String
     /// Where the client was when it showed who it is.
     var guest: PeerAddress
+    /// Nil where it has shown nothing, or to a witness.
+    var proof: RoleProof?
   }
   private struct Entry {
     var login: Login

@@ -16,6 +16,8 @@ struct ConsoleQuestion: Sendable {
   var isPages: Bool { timeoutMilliseconds != nil }
   /// The state and the sessions of this node are meant, whoever leads.
   var isOfThisNode = false
+  /// Only what is built in is meant: a namesake would run with the rights of whoever has the page open.
+  var isOfSystem = false
 
   static func statements(_ text: String) -> [StatementSplitter.Statement] {
     var splitter = StatementSplitter()
@@ -33,6 +35,7 @@ struct ConsoleQuestion: Sendable {
     options.parameters = [.init("application_name", isPages ? "synod console page" : "synod console")]
     if isReadOnly { options.parameters.append(.init("default_transaction_read_only", "on")) }
     if let timeoutMilliseconds { options.parameters.append(.init("statement_timeout", "\(timeoutMilliseconds)")) }
+    if isOfSystem { options.parameters.append(.init("search_path", "pg_catalog")) }
     if isOfThisNode { options.parameters.append(.init("synod.read_consistency", "stale")) }
     return options
   }

@@ -10,6 +10,9 @@ package struct EtcdError: Error {
   static let compacted = EtcdError(code: 11, message: "etcdserver: mvcc: required revision has been compacted")
   static let futureRevision = EtcdError(
     code: 11, message: "etcdserver: mvcc: required revision is a future revision")
+  static let invalidToken = EtcdError(code: 16, message: "etcdserver: invalid auth token")
+  static let watchDenied = EtcdError(
+    code: 7, message: "etcdserver: permission denied: a watch reads all of etcd.event, and with prev_kv of etcd.kv")
   static let leaseNotFound = EtcdError(code: 5, message: "etcdserver: requested lease not found")
 
   /// HTTP's status for the code, as gRPC's gateways map them.

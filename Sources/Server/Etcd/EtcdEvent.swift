@@ -38,7 +38,7 @@ extension EtcdSession {
       """
       SELECT v, n.version, (
         SELECT sum(length(key) + coalesce(length(value), 0))::bigint FROM etcd.event
-        WHERE transaction = n.payload::bigint AND \(range.condition(2)))
+        WHERE transaction = n.payload AND \(range.condition(2)))
       FROM synod_snapshot_version() v LEFT JOIN (\(Self.commits) LIMIT \(Self.pieceCommits)) n ON true ORDER BY 2
       """, [.integer(revision)] + range.parameters)
     var size: Int64 = 0
@@ -65,14 +65,17 @@ extension EtcdSession {
     return (try await events(rows, withPrevious: withPrevious), rows.integer(0, 0) ?? revision)
   }
 
-  private static let commits = "SELECT version, payload FROM synod_notifications($1) WHERE channel = 'etcd'"
+  /// The transaction that a notification names; null for what somebody has said there by hand.
+  static let notifiedTransaction = "CASE WHEN payload ~ '^[0-8]?[0-9]{1,18}$' THEN payload::bigint END"
+  private static let commits =
+    "SELECT version, \(notifiedTransaction) AS payload FROM synod_notifications($1) WHERE channel = 'etcd'"
   private static let allEvents = text(ofEvents: commits, where: "true")
 
   private static func text(ofEvents commits: String, where condition: String) -> String {
     """
     SELECT v, e.* FROM synod_snapshot_version() v LEFT JOIN (
       SELECT e.key, e.value, coalesce(e.created, n.version), n.version AS revision, e.version, e.lease, e.number
-      FROM (\(commits)) n, LATERAL (SELECT * FROM etcd.event WHERE transaction = n.payload::bigint OFFSET 0) e WHERE \(condition)
+      FROM (\(commits)) n, LATERAL (SELECT * FROM etcd.event WHERE transaction = n.payload OFFSET 0) e WHERE \(condition)
     ) e ON true ORDER BY e.revision, e.number
     """
   }

@@ -1,3 +1,4 @@
+internal import Synchronization
 internal import Wire
 
 // What methods answer, however they were asked.
@@ -65,6 +66,7 @@ extension EtcdGateway {
   /// A range of what this node has applied; where there is none, or the question is bad, the leader answers.
   private func rangeHere(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Told {
     let here = try? await askThisNode(login, parts) { (session) throws(WireReport) in
+      if !hasSchema.load(ordering: .acquiring) { try await Self.requireOwnSchema(session) }
       do { return try await Self.range(asked, session) } catch {
         throw error as? WireReport ?? WireReport(severity: .error, sqlState: "22023", message: "\(error)")
       }
@@ -118,7 +120,8 @@ extension EtcdGateway {
     var urls: [Int64: String] = [:]
     if !parts.node.isAlone, parts.node.keepsState {
       let rows = try? await askThisNode(nil, parts) { (session) throws(WireReport) in
-        try await session.run("SELECT node, url FROM etcd.member")
+        try await Self.requireOwnSchema(session)
+        return try await session.run("SELECT node, url FROM etcd.member")
       }
       // Without the table, or the state in which it is, there are at least the names.
       for row in rows?.rows.indices ?? 0..<0 {
@@ -146,11 +149,13 @@ extension EtcdGateway {
     parts.node.refresh()
     let (now, compacted) = try await ask(login, parts, isRepeatable: true) { session in
       // Whether one may: what the others hear is read for all of them together.
+      let shown = watch.tables.map {
+        "has_table_privilege('etcd.\($0)', 'SELECT') AND NOT row_security_active('etcd.\($0)')"
+      }
       let rows = try await session.run(
-        """
-        SELECT synod_snapshot_version(), (SELECT revision FROM etcd.compaction)
-        FROM (SELECT count(*) FROM (SELECT FROM etcd.event LIMIT 0) none) mine
-        """)
+        "SELECT synod_snapshot_version(), (SELECT revision FROM etcd.compaction) WHERE \(shown.joined(separator: " AND "))"
+      )
+      guard !rows.rows.isEmpty else { throw EtcdError.watchDenied }
       return (rows.integer(0, 0) ?? 0, rows.integer(0, 1) ?? 0)
     }
     watch.begin(at: now)

@@ -32,6 +32,7 @@ extension EtcdGateway: GRPCService {
           await call.send(try await answer(method, asked, login, parts, request).protobuf)
         }
       default:
+        if method.path == "auth/authenticate" { call.limitMessages(to: 4 << 10) }
         let asked = try EtcdMessage(method.request, protobuf: try await only(call))
         return .answered(try await answer(method, asked, login, parts, request).protobuf)
       }
@@ -88,7 +89,7 @@ extension EtcdGateway: GRPCService {
       if wish.bytes("key").isEmpty, let key = wish.type.field("key") { wish.set(key, .bytes([0])) }
       let id = wish.integer("watch_id") == 0 ? free : wish.integer("watch_id")
       guard watches[id] == nil else { throw EtcdError.invalid("there is a watch of the number \(id)") }
-      let watch = try EtcdWatch(wish, id: id, parts.node, for: watcher)
+      let watch = try EtcdWatch(wish, id: id, parts.node, for: watcher, as: login)
       return try await follow(watch, login, parts) ? watch : nil
     } catch {
       let error = EtcdError(error)

@@ -1,3 +1,4 @@
+internal import Logging
 package import Platform
 internal import SQL
 internal import Synchronization
@@ -36,7 +37,7 @@ package final class EtcdGateway: HTTPService {
   let turns = EtcdTurns()
   let grants = EtcdBatches<EtcdLeaseWish, Int64?>()
   let renewals = EtcdBatches<Int64, (left: Int64, revision: Int64)>()
-  private let hasSchema = Atomic(false)
+  let hasSchema = Atomic(false)
   /// Makes the tables, for all who wait for them.
   private let schema = Mutex<Task<Void, any Error>?>(nil)
   /// The role whose sessions see to watches and leases.
@@ -55,7 +56,7 @@ package final class EtcdGateway: HTTPService {
   package func start(_ server: Server, url: String = "") {
     let (node, executor) = (EtcdNode(server, url: url), server.nearLoop)
     // What happens is heard on every node, whoever leads.
-    let hub = EtcdHub(node, node.keepsState ? server.services.sql : nil, on: executor) { (heard) throws(WireReport) in
+    let hub = EtcdHub(node, server, on: executor) { (heard) throws(WireReport) in
       try EtcdSession(
         server, role: Self.local.user, guest: Guest(address: Self.local.guest, provenRole: Self.local.user),
         reads: .thisNode, heard: heard)
@@ -91,7 +92,14 @@ package final class EtcdGateway: HTTPService {
         let isThere = try? await sessions.with(Self.local, server) { (session) throws(WireReport) in
           try await session.run("SELECT to_regclass('etcd.lease')").rows[0][0] != nil
         }
-        guard isThere == true || !node.isAlone, (try? await awaitSchema(server)) != nil else { continue }
+        guard isThere == true || !node.isAlone else { continue }
+        do { try await awaitSchema(server) } catch {
+          if round % 120 == 10 {
+            server.services.logger.warning(
+              "etcd's leases do not end", metadata: ["reason": "\(EtcdError(error).message)"])
+          }
+          continue
+        }
       }
       try? await sessions.with(Self.local, server) { [round] (session) throws(WireReport) in
         if !isRegistered { try await node.register(session) }
@@ -129,6 +137,8 @@ package final class EtcdGateway: HTTPService {
     for attempt in 1... {
       do throws(WireReport) {
         try await sessions.with(Self.local, server) { (session) throws(WireReport) in
+          try await session.run("CREATE SCHEMA IF NOT EXISTS etcd")
+          try await Self.requireOwnSchema(session)
           for statement in EtcdKeys.schema.split(separator: ";\n") { try await session.run(String(statement)) }
         }
         return hasSchema.store(true, ordering: .releasing)
@@ -139,6 +149,21 @@ package final class EtcdGateway: HTTPService {
         try await Task.sleep(for: .milliseconds(20 * min(attempt, 10)))
       }
     }
+  }
+
+  /// Whoever has made it first could have triggers there, which would run as the gateway's role.
+  static func requireOwnSchema(_ session: EtcdSession) async throws(WireReport) {
+    let others = try await session.run(
+      """
+      SELECT rolname FROM pg_namespace n, pg_roles r WHERE nspname = 'etcd' AND NOT rolsuper
+        AND (r.oid = nspowner OR r.oid IN (SELECT relowner FROM pg_class WHERE relnamespace = n.oid AND relkind IN ('r', 'p', 'v')))
+      """)
+    guard !others.rows.isEmpty, let name = others.bytes(0, 0) else { return }
+    throw WireReport(
+      severity: .error, sqlState: "42501",
+      message:
+        "schema etcd and its tables must be a superuser's, not those of \"\(String(decoding: name, as: UTF8.self))\": "
+        + "look for triggers and defaults there, then ALTER … OWNER TO synod")
   }
 
   // MARK: Asking the database
@@ -155,6 +180,8 @@ package final class EtcdGateway: HTTPService {
   func ask<R: Sendable>(
     _ login: ConsoleLogins.Login, _ parts: Parts, isRepeatable: Bool, _ body: (EtcdSession) async throws -> R
   ) async throws -> R {
+    // A stream has shown its token long ago.
+    guard parts.server.stillShows(etcdTables: [], to: login) else { throw EtcdError.invalidToken }
     try await awaitSchema(parts.server)
     let clock = LinuxClock()
     let end = clock.bootNanoseconds &+ Self.patienceNanoseconds
@@ -203,10 +230,10 @@ package final class EtcdGateway: HTTPService {
       throw EtcdError(code: 7, message: "etcdserver: beyond loopback this takes https")
     }
     if let token = request.fields["authorization"] {
-      guard let user = parts.node.tokens.user(of: token) else {
-        throw EtcdError(code: 16, message: "etcdserver: invalid auth token")
+      guard let login = parts.node.tokens.login(of: token, from: client), parts.server.stillAdmits(login) else {
+        throw .invalidToken
       }
-      return (ConsoleLogins.Login(user: user, guest: client), parts)
+      return (login, parts)
     }
     guard options.authentication(for: client) == .trust || method.path == "auth/authenticate" else {
       throw EtcdError(
@@ -218,14 +245,30 @@ package final class EtcdGateway: HTTPService {
   /// Gives a token for a password.
   func authenticate(
     _ asked: EtcdMessage, _ request: HTTPRequest, _ server: Server, _ node: EtcdNode
-  ) async throws(WireReport) -> EtcdMessage {
+  ) async throws -> EtcdMessage {
     let (client, user) = (ConsoleAccess.client(of: request), asked.text("name"))
-    let question = ConsoleQuestion(user: user, password: asked.text("password"), statements: [], rowLimit: 0)
-    let result = await withCheckedContinuation { continuation in
-      _ = server.ask(question, as: Guest(address: client, provenRole: nil)) { continuation.resume(returning: $0) }
-    }
-    if let failure = result.failure { throw failure }
-    return EtcdMessage(.token, [("header", node.header(0)), ("token", .text(node.tokens.token(for: user)))])
+    let question = ConsoleQuestion(
+      user: user, password: asked.text("password"), statements: ConsoleQuestion.statements(EtcdKeys.snapshot.text),
+      rowLimit: 1, isOfSystem: true)
+    let end = LinuxClock().bootNanoseconds &+ Self.patienceNanoseconds
+    // The leader judges the password. This node's proof is of that one if it is the same before and after.
+    repeat {
+      let proof = server.proof(of: user)
+      let result = await withCheckedContinuation { continuation in
+        _ = server.ask(question, as: Guest(address: client, provenRole: nil)) { continuation.resume(returning: $0) }
+      }
+      if let failure = result.failure { throw failure }
+      guard case .array(let row)? = result.statements.first?.rows.first, case .text(let text)? = row.first,
+        let version = UInt64(text)
+      else { break }
+      while server.appliedVersion ?? .max < version, LinuxClock().bootNanoseconds < end {
+        try await Task.sleep(for: .milliseconds(2))
+      }
+      if server.appliedVersion.map({ $0 >= version && proof?.isSame(as: server.proof(of: user)) == true }) ?? true {
+        return EtcdMessage(.token, [("header", node.header(0)), ("token", .text(node.tokens.token(for: user, proof)))])
+      }
+    } while LinuxClock().bootNanoseconds < end
+    throw EtcdError(code: 14, message: "etcdserver: this node is behind its leader")
   }
 
   // MARK: Requests in JSON
@@ -278,7 +321,7 @@ package final class EtcdGateway: HTTPService {
     if method.path == "watch" {
       var asked = try EtcdMessage(.watchCreation, json: request.body)
       if let wish = try EtcdMessage(method.request, json: request.body).message("create_request") { asked = wish }
-      let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, for: watcher)
+      let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, for: watcher, as: login)
       work = {
         guard try await self.follow(watch, login, parts) else { return stream.end() }
         stream.whenGone { parts.hub.remove(watch) }

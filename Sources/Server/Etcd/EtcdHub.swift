@@ -49,17 +49,18 @@ final class EtcdHub: Sendable {
   /// Has the hub look what there is to do.
   private let bell = Mutex<AsyncStream<Void>.Continuation?>(nil)
   private let node: EtcdNode
+  private let server: Server
   /// This node's own state; nil: it has none, and a session hears elsewhere what is said.
   private let database: SQLDatabase?
   private let executor: any TaskExecutor
   private let makeSession: @Sendable (_ heard: @escaping @Sendable () -> Void) throws(WireReport) -> EtcdSession
 
   init(
-    _ node: EtcdNode, _ database: SQLDatabase?, on executor: any TaskExecutor,
+    _ node: EtcdNode, _ server: Server, on executor: any TaskExecutor,
     _ makeSession: @escaping @Sendable (_ heard: @escaping @Sendable () -> Void) throws(WireReport) -> EtcdSession
   ) {
-    self.node = node
-    self.database = database
+    (self.node, self.server) = (node, server)
+    database = node.keepsState ? server.services.sql : nil
     self.executor = executor
     self.makeSession = makeSession
   }
@@ -202,6 +203,7 @@ final class EtcdHub: Sendable {
       while !Task.isCancelled {
         teller.yield()
         self.wakeWaiters()
+        self.dropDenied(self.state.withLock { $0.watches.all.values.filter { $0.login.proof != nil } })
         try await Task.sleep(for: .seconds(1))
       }
     }
@@ -237,6 +239,26 @@ final class EtcdHub: Sendable {
       // Now and then all the same: a writer may wait long for its answer.
       return !exchange(&state.isAsked, with: false) && !mustRead
         && LinuxClock().bootNanoseconds &- state.lastRest < Self.restNanoseconds
+    }
+  }
+
+  /// Ends those whose roles may not hear any more.
+  private func dropDenied(_ watches: [EtcdWatch]) {
+    guard let applied = server.appliedVersion else { return }
+    struct Reader: Hashable {
+      let user: String
+      let role: UInt32?
+      let wantsPrevious: Bool
+    }
+    let due = watches.filter { $0.admission.load(ordering: .relaxed) <= applied }
+    let groups = Dictionary(grouping: due) {
+      Reader(user: $0.login.user, role: $0.login.proof?.role, wantsPrevious: $0.wantsPrevious)
+    }
+    for group in groups.values where !server.stillShows(etcdTables: group[0].tables, to: group[0].login) {
+      for watch in group where !watch.isOver {
+        remove(watch)
+        watch.deny()
+      }
     }
   }
 
@@ -295,6 +317,7 @@ final class EtcdHub: Sendable {
       var place: Int64? = revision
       while let revision = place {
         await watcher.stream.ease()
+        self.dropDenied(watches)
         do { place = try await self.catchUp(watches.filter { !$0.isOver }, after: revision) } catch {
           // No session is to be had now.
           try? await Task.sleep(for: .milliseconds(100))

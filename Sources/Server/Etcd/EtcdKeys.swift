@@ -95,7 +95,6 @@ struct EtcdKeys {
   init(_ session: EtcdSession) { self.session = session }
 
   static let schema = """
-    CREATE SCHEMA IF NOT EXISTS etcd;
     CREATE TABLE IF NOT EXISTS etcd.kv (
       key bytea PRIMARY KEY, value bytea NOT NULL, created bigint, version bigint NOT NULL, lease bigint NOT NULL);
     CREATE INDEX IF NOT EXISTS kv_lease ON etcd.kv (lease) WHERE lease <> 0;

@@ -200,7 +200,7 @@ extension EtcdSession {
     try await run(
       """
       DELETE FROM etcd.event WHERE transaction < (
-        SELECT coalesce(min(payload::bigint), \(Int64.max)) FROM synod_notifications(0) WHERE channel = 'etcd')
+        SELECT coalesce(min(\(Self.notifiedTransaction)), \(Int64.max)) FROM synod_notifications(0) WHERE channel = 'etcd')
       """)
   }
 }

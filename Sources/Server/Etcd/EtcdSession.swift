@@ -1,4 +1,5 @@
 internal import Platform
+internal import SQL
 internal import Synchronization
 internal import Wire
 
@@ -71,7 +72,13 @@ final class EtcdSession: Sendable {
     options.database = server.services.databaseName
     options.parameters = [
       .init("application_name", "synod etcd gateway"), .init("synod.report_session_token", "on"),
+      // A namesake of a built-in function would run with the session's rights.
+      .init("search_path", "pg_catalog"),
     ]
+    // Rights are those of who has logged in. Not said without need: earlier programs refuse it.
+    if (try? server.services.sql.role(named: role))?.settings["role"] != nil {
+      options.parameters.append(.init("role", "none"))
+    }
     if reads == .thisNode, server.services.cluster?.keepsState == true {
       options.parameters.append(.init("synod.read_consistency", "stale"))
     }
@@ -143,6 +150,9 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   /// Under which the statement is parsed that runs.
   private var newName = ""
   private static let greatestNameCount = 100
+  /// What the rows of the transaction under way take: all may go into one message, whose length has 32 bits.
+  private var sizeBytes = 0
+  private static let greatestSizeBytes = 2 << 30
 
   init(_ options: ClientSession.Options, _ heard: (@Sendable () -> Void)?) {
     self.heard = heard
@@ -219,7 +229,8 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
 
   override func take(_ event: ClientSession.Event) {
     switch event {
-    case .ready:
+    case .ready(let status):
+      if status == .idle { sizeBytes = 0 }
       settle()
       send()
     case .row(var values):
@@ -230,7 +241,11 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
         case .bytes(let slice): row.append(session.input.buffer.array(of: slice))
         }
       }
-      rows.rows.append(row)
+      sizeBytes = row.reduce(sizeBytes) { $0 + 16 + ($1?.count ?? 0) }
+      // What the hub hears goes out in several.
+      guard sizeBytes > Self.greatestSizeBytes, heard == nil else { return rows.rows.append(row) }
+      failure =
+        failure ?? WireReport(severity: .error, sqlState: "54000", message: "a request may read 2 GiB: give it a limit")
     case .error(let report): failure = failure ?? report
     case .parameter("synod.session_token", let token):
       // The digits behind the cluster's name.
@@ -254,11 +269,13 @@ enum EtcdReads: Sendable { case leader, thisNode }
 final class EtcdSessions: Sendable {
   struct Owner: Hashable, Sendable {
     var role: String
+    /// Another role may have the name one day.
+    var roleID: UInt32?
     var host: String
     var reads: EtcdReads
 
     init(_ login: ConsoleLogins.Login, _ reads: EtcdReads = .leader) {
-      (role, host, self.reads) = (login.user, login.guest.host, reads)
+      (role, roleID, host, self.reads) = (login.user, login.proof?.role, login.guest.host, reads)
     }
   }
   /// Of all owners together: each takes a connection's place.
@@ -313,6 +330,9 @@ final class EtcdSessions: Sendable {
 
   private func put(_ session: EtcdSession, _ owner: Owner) {
     idle.withLock { idle in
+      if idle[owner] == nil, let id = owner.roleID {
+        idle = idle.filter { $0.key.role != owner.role || $0.key.roleID ?? id == id }
+      }
       guard idle.values.reduce(0, { $0 + $1.count }) < Self.greatestIdleCount else { return }
       idle[owner, default: []].append(session)
     }

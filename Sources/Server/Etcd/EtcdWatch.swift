@@ -18,10 +18,15 @@ final class EtcdWatch: Sendable {
   private let lastWord = Atomic(LinuxClock().bootNanoseconds)
   private let node: EtcdNode
   let watcher: EtcdWatcher
+  let login: ConsoleLogins.Login
+  /// The revision at which its role was found to have the rights.
+  let admission = Atomic(Int64.max)
 
   /// - Parameter request: a `watchCreation`.
-  init(_ request: EtcdMessage, id: Int64, _ node: EtcdNode, for watcher: EtcdWatcher) throws(EtcdError) {
-    self.id = id
+  init(_ request: EtcdMessage, id: Int64, _ node: EtcdNode, for watcher: EtcdWatcher, as login: ConsoleLogins.Login)
+    throws(EtcdError)
+  {
+    (self.id, self.login) = (id, login)
     numberInProtobuf = Self.number(id).protobuf
     self.node = node
     range = try EtcdRange(request)
@@ -40,6 +45,9 @@ final class EtcdWatch: Sendable {
 
   var after: Int64 { position.load(ordering: .relaxed) }
 
+  /// Those of the schema `etcd` from which it hears.
+  var tables: [String] { wantsPrevious ? ["event", "kv"] : ["event"] }
+
   var isOver: Bool { hasEnded.load(ordering: .relaxed) }
 
   /// It takes no more events.
@@ -47,6 +55,7 @@ final class EtcdWatch: Sendable {
 
   /// Says that it is there. Who named no revision hears what comes after this one.
   func begin(at revision: Int64) {
+    admission.store(revision, ordering: .relaxed)
     if beginsNow { position.store(revision, ordering: .relaxed) }
     tell(revision, [("created", .bool(true))])
   }
@@ -84,6 +93,12 @@ final class EtcdWatch: Sendable {
 
   private func wants(_ event: EtcdEvent) -> Bool {
     range.contains(event.key) && (filters.isEmpty || !filters.contains(event.isDeletion ? "NODELETE" : "NOPUT"))
+  }
+
+  /// Tells that it is over, since its role has lost the rights.
+  func deny() {
+    tell(after, [("canceled", .bool(true)), ("cancel_reason", .text(EtcdError.watchDenied.message))])
+    if watcher.form == .json { watcher.stream.end() }
   }
 
   /// Tells that it is over, since what follows its place is gone.

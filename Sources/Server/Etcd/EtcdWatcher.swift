@@ -3,7 +3,7 @@ struct EtcdWatcher: Sendable {
   enum Form { case protobuf, json }
 
   let stream: HTTPStream
-  private let form: Form
+  let form: Form
 
   init(_ stream: HTTPStream, _ form: Form) { (self.stream, self.form) = (stream, form) }
 

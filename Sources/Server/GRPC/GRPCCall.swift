@@ -33,6 +33,9 @@ package final class GRPCCall: Sendable {
     self.goOn = goOn
   }
 
+  /// Refuses longer messages, before they are whole.
+  func limitMessages(to sizeBytes: Int) { input.withLock { $0.frames.greatestMessageSizeBytes = sizeBytes } }
+
   /// The client's next message; nil: it says no more, or has gone. One caller at a time.
   package func next() async throws(GRPCStatus) -> [UInt8]? {
     while true {

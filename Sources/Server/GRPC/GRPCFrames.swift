@@ -7,9 +7,9 @@
 
 /// Takes messages out of the bytes that a client sends.
 struct GRPCFrames {
-  static let greatestMessageSizeBytes = 2 << 20
   static let prefixSizeBytes = 5
 
+  var greatestMessageSizeBytes = 2 << 20
   private var bytes: [UInt8] = []
   private var start = 0
 
@@ -27,7 +27,7 @@ struct GRPCFrames {
   /// Whether there is something for `next`: a message, or what is wrong with one.
   var hasNext: Bool {
     guard let length else { return false }
-    return length > Self.greatestMessageSizeBytes || bytes.count - start - Self.prefixSizeBytes >= length
+    return length > greatestMessageSizeBytes || bytes.count - start - Self.prefixSizeBytes >= length
   }
 
   /// Nothing is left, not even a part of a message.
@@ -36,8 +36,9 @@ struct GRPCFrames {
   /// The next message; nil: more has to come first.
   mutating func next() throws(GRPCStatus) -> [UInt8]? {
     guard hasNext, let length else { return nil }
-    guard length <= Self.greatestMessageSizeBytes else {
-      throw .exhausted("a message may have \(Self.greatestMessageSizeBytes >> 20) MiB")
+    guard length <= greatestMessageSizeBytes else {
+      let most = greatestMessageSizeBytes
+      throw .exhausted("a message may have " + (most < 1 << 20 ? "\(most >> 10) KiB" : "\(most >> 20) MiB"))
     }
     guard bytes[start] == 0 else { throw .unimplemented("compressed messages are not read: send them as they are") }
     let begin = start + Self.prefixSizeBytes

@@ -33,7 +33,7 @@ final class HTTP1Connection: ChannelInboundHandler {
       request.method = head.method.rawValue
       request.aim(at: head.uri)
       for (name, value) in head.headers { request.add(name.lowercased(), value) }
-      (self.head, arrival) = (head, HTTPRoutes.Arrival(request))
+      (self.head, arrival) = (head, HTTPRoutes.Arrival(request, routes))
     case .body(let piece): arrival?.add(piece.readableBytesView)
     case .end:
       guard let head, let arrival else { return }

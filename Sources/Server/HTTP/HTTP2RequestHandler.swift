@@ -7,13 +7,13 @@ final class HTTP2RequestHandler: HTTP2StreamHandler, @unchecked Sendable {
   private let stream: HTTP2Stream
   private let routes: HTTPRoutes
   private let socket: StreamConnection
-  private var arrival: HTTPRoutes.Arrival
+  private let arrival: HTTPRoutes.Arrival
   private var whenGone: (@Sendable () -> Void)?
   private var body: HTTPStream?
   private var isClosed = false
 
   init(_ request: HTTPRequest, _ stream: HTTP2Stream, _ routes: HTTPRoutes, on socket: StreamConnection) {
-    arrival = HTTPRoutes.Arrival(request)
+    arrival = HTTPRoutes.Arrival(request, routes)
     (self.stream, self.routes, self.socket) = (stream, routes, socket)
   }
 

@@ -229,4 +229,36 @@ import Testing
     while try test.database.sweepTopics(now: 0) {}
     #expect(Self.column(session, "SELECT count(*) FROM synod_messages('t')") == ["0"])
   }
+
+  @Test func aNameDoesNotLeadToAnotherRolesTopic() throws {
+    let (test, ann) = try Self.make(
+      "CREATE ROLE ann", "SET ROLE ann", "SELECT synod_create_topic('t')",
+      "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+    for call in ["drop_topic('t')", "create_topic('t')", "send('t', '1')"] {
+      _ = test.session().lines("SELECT synod_\(call)")
+    }
+    #expect(ann.lines("SELECT * FROM synod_receive('t', 'c', 1)").last?.hasPrefix("ERROR 42501") == true)
+  }
+
+  @Test func twoSpellingsAreTwoTopics() throws {
+    let names = "unnest(ARRAY['\u{e4}', 'a\u{308}']) n"
+    let (_, session) = try Self.make(
+      "SELECT synod_create_topic(n) FROM \(names)", "SELECT synod_send(n, '1') FROM \(names)")
+    #expect(Self.column(session, "SELECT (SELECT count(*) FROM synod_messages(n, 0)) FROM \(names)") == ["1", "1"])
+  }
+
+  @Test(arguments: [
+    ("SELECT synod_create_topic('t')", "synod_topics"), ("CREATE PUBLICATION p", "pg_publication"),
+  ])
+  func aRoleDoesNotLeaveThemBehind(_ making: String, _ list: String) throws {
+    let (_, session) = try Self.make(
+      "CREATE ROLE ann SUPERUSER; CREATE ROLE bob", "SET ROLE ann; \(making); RESET ROLE")
+    #expect(session.lines("DROP ROLE ann").first?.hasPrefix("ERROR 2BP01") == true)
+    for (step, count) in [
+      ("REASSIGN OWNED BY ann TO bob; DROP ROLE ann", "1"), ("DROP OWNED BY bob; DROP ROLE bob", "0"),
+    ] {
+      #expect(session.lines(step).last == "DROP ROLE")
+      #expect(Self.column(session, "SELECT count(*) FROM \(list)") == [count])
+    }
+  }
 }

@@ -9,12 +9,14 @@ extension DefinitionRunner {
     var relations: [Relation]
     var types: [TypeDescriptor]
     var routines: [RoutineDescriptor]
+    var publications: [PublicationDescriptor]
 
     init(_ catalog: CatalogSnapshot, _ roles: Set<ObjectID>) {
       schemas = catalog.schemas.filter { roles.contains($0.owner) && catalog.records[$0.id] != nil }
       relations = catalog.allTables.map { .table($0) } + catalog.views.map { .view($0) }
       relations += catalog.sequences.filter { $0.ownerTable == nil }.map { .sequence($0) }
       relations.removeAll { !roles.contains($0.owner(in: catalog)) }
+      publications = catalog.publications.filter { roles.contains($0.owner) }
       types = catalog.types.filter { roles.contains($0.owner) }
       routines = (catalog.allRoutines + catalog.signs).filter { roles.contains($0.owner) }
     }
@@ -66,7 +68,12 @@ extension DefinitionRunner {
         routine.owner = new
         changes.put(.routine(routine))
       }
+      for var publication in belongings.publications {
+        publication.owner = new
+        changes.put(.publication(publication))
+      }
     }
+    for role in old { try session.handOverTopics(from: role.id, to: new) }
     return "REASSIGN OWNED"
   }
 
@@ -89,6 +96,7 @@ extension DefinitionRunner {
     try settle(others, of: nil, cascade: drop.behavior == .cascade)
     for schema in belongings.schemas { try dropSchema(schema.name, cascade: drop.behavior == .cascade) }
     for role in roles {
+      for (name, _) in try session.topics(of: role.id) { try session.topic(name, .drop) }
       try revokeAll(from: role.id)
       try removeFromPolicies(role.id)
     }
@@ -97,6 +105,7 @@ extension DefinitionRunner {
 
   /// Drops all but the schemas, in an order in which what reads others goes before them.
   private func drop(_ belongings: Belongings) throws(SQLError) {
+    for publication in belongings.publications { try apply { $0.remove(.publication(publication)) } }
     try dropAll(belongings.relations, cascade: true)
     var types: [TypeDescriptor] = []
     for type in belongings.types { if let left = try catalog().type(type.id) { types.append(left) } }

@@ -272,6 +272,8 @@ extension DefinitionRunner {
     var found: [String] = []
     for schema in catalog.schemas where schema.owner == role.id { found.append("owner of schema \(schema.name)") }
     found += catalog.subscriptions.filter { $0.owner == role.id }.map { "owner of subscription \($0.name)" }
+    found += catalog.publications.filter { $0.owner == role.id }.map { "owner of publication \($0.name)" }
+    found += try session.topics(of: role.id).map { "owner of topic \($0.name)" }
     let near = catalog.naming(role.id)
     var relations = near.tables.map { Relation.table($0) }
     relations += near.views.map { Relation.view($0) }

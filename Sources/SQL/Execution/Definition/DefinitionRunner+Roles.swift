@@ -145,7 +145,9 @@ extension DefinitionRunner {
       try session.requireRight(toSet: set.name)
       switch set.value {
       case .values(let values):
-        let text = values.map(SQLSession.text).joined(separator: ", ")
+        // One text with commas is taken for a list, where PostgreSQL has it for a single name.
+        let isList = values.count == 1 && SQLSession.text(values[0]).contains(",")
+        let text = isList ? SQLSession.text(values[0]) : SQLSession.text(values, of: set.name)
         settings[set.name] = try Settings.normalised(set.name, text)
       case .defaultValue: settings[set.name] = nil
       case .fromCurrent: settings[set.name] = session.setting(set.name)

@@ -224,11 +224,7 @@ extension DefinitionRunner {
         case .defaultValue: routine.settings[name] = nil
         case .fromCurrent: routine.settings[name] = session.setting(name)
         case .values(let values):
-          let texts = values.map(SQLSession.text)
-          let text =
-            name == "search_path"
-            ? texts.map { SQLWriter.quoted($0) }.joined(separator: ", ") : texts.joined(separator: ", ")
-          routine.settings[name] = try Settings.normalised(name, text)
+          routine.settings[name] = try Settings.normalised(name, SQLSession.text(values, of: name))
         }
       }
     }
