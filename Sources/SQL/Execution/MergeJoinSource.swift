@@ -11,10 +11,14 @@ internal import Values
 /// One input, and the row at which it stands.
 private final class MergeSide: EvaluatingSource {
   private let input: RowSource
+  private let slots: [FrameSlot]
   private let expressions: [CompiledExpression]
-  private let values: ValueBuffer
-  let slots: [FrameSlot]
-  let keys: ValueBuffer
+  /// Where the keys lie, if all are columns.
+  private let keySlots: [FrameSlot]
+  /// Owns `keys` and `values`, which are passed around without being counted.
+  private let memory: (keys: ValueBuffer, values: ValueBuffer)
+  let keys: Frame
+  private let values: Frame
   @safe @exclusivity(unchecked) private var hasRow = false
   /// Whether the row at hand is done with.
   @safe @exclusivity(unchecked) var isSpent = true
@@ -22,7 +26,9 @@ private final class MergeSide: EvaluatingSource {
   init(_ state: ExecutionState, _ input: RowSource, _ keys: [TypedExpression], _ slots: [FrameSlot]) throws(SQLError) {
     (self.input, self.slots) = (input, slots)
     expressions = try state.compile(keys)
-    (self.keys, values) = (ValueBuffer(keys.count), ValueBuffer(slots.count))
+    keySlots = keys.allSatisfy(\.isColumn) ? keys.compactMap(\.columnSlot) : []
+    memory = (ValueBuffer(keys.count), ValueBuffer(slots.count))
+    (self.keys, values) = (memory.keys.frame, memory.values.frame)
     super.init(state)
   }
 
@@ -42,8 +48,11 @@ private final class MergeSide: EvaluatingSource {
     (hasRow, isSpent) = (try input.next(), false)
     guard hasRow else { return false }
     for place in slots.indices { values[place] = frame[slots[place]] }
-    arena.reset()
-    unsafe try expressions.evaluate(frame, &context, into: keys)
+    for place in keySlots.indices { keys[place] = frame[keySlots[place]] }
+    if keySlots.isEmpty {
+      arena.reset()
+      unsafe try expressions.evaluate(frame, &context, into: memory.keys)
+    }
     return true
   }
 
@@ -51,7 +60,63 @@ private final class MergeSide: EvaluatingSource {
   @inline(__always)
   func show() { for place in slots.indices { frame[slots[place]] = values[place] } }
 
+  func showNulls() { frame.setNull(slots) }
+
   override func close() { input.close() }
+}
+
+/// The right rows of one key. Mostly there is one, which is kept apart.
+private final class MergeGroup {
+  private let slots: [FrameSlot]
+  private let keyCount: Int
+  private let memory: ValueBuffer
+  /// The keys, and behind them the first row.
+  let head: Frame
+  private let arena = Arena(initialBytes: 256)
+  private let others: KeptRows
+  @safe @exclusivity(unchecked) private(set) var count = 0
+
+  init(_ state: ExecutionState, keyCount: Int, _ slots: [FrameSlot]) {
+    (self.keyCount, self.slots) = (keyCount, slots)
+    memory = ValueBuffer(keyCount + slots.count)
+    head = memory.frame
+    others = state.makeKeptRows(width: slots.count)
+  }
+
+  @inline(__always)
+  func removeAll() {
+    if count > 1 { others.removeAll() }
+    count = 0
+    arena.reset()
+  }
+
+  /// False where the keys have a null, which equals nothing.
+  func begin(_ keys: Frame) -> Bool {
+    removeAll()
+    for place in 0..<keyCount {
+      guard !keys[place].isNull else { return false }
+      head[place] = keys[place].copied(into: arena)
+    }
+    return true
+  }
+
+  func append(_ frame: Frame) throws(SQLError) {
+    count &+= 1
+    guard count == 1 else { return try others.append(frame, slots) }
+    for place in slots.indices { head[keyCount &+ place] = frame[slots[place]].copied(into: arena) }
+  }
+
+  @inline(__always)
+  func show(_ row: Int, in frame: Frame) throws(SQLError) {
+    guard row == 0 else { return try showOther(row - 1, in: frame) }
+    for place in slots.indices { frame[slots[place]] = head[keyCount &+ place] }
+  }
+
+  @inline(never)
+  private func showOther(_ row: Int, in frame: Frame) throws(SQLError) {
+    let values = try others.columns(row, from: 0, count: slots.count)
+    for place in slots.indices { frame[slots[place]] = values[place] }
+  }
 }
 
 /// A merge join; see the head of the file.
@@ -71,9 +136,8 @@ final class MergeJoinSource: EvaluatingSource {
   private let right: MergeSide
   private let orders: [KeyOrder]
   private let condition: CompiledExpression?
-  private let group: KeptRows
-  private let groupKeys: ValueBuffer
-  private let keyArena = Arena(initialBytes: 256)
+  private let isOneInteger: Bool
+  private let group: MergeGroup
   @safe @exclusivity(unchecked) private var phase = Phase.seeking
   @safe @exclusivity(unchecked) private var position = 0
   @safe @exclusivity(unchecked) private var hasPartner = false
@@ -88,8 +152,8 @@ final class MergeJoinSource: EvaluatingSource {
     orders = plan.keys.map { KeyOrder($0.left) }
     condition = try plan.condition.map { (c) throws(SQLError) in try state.compile(condition: c) }
     marksPartners = plan.kind == .full && plan.condition != nil
-    group = state.makeKeptRows(width: plan.rightSlots.count)
-    groupKeys = ValueBuffer(plan.keys.count)
+    isOneInteger = orders.count == 1 && orders[0].order.kind == .int && !orders[0].descending
+    group = MergeGroup(state, keyCount: plan.keys.count, plan.rightSlots)
     super.init(state)
   }
 
@@ -112,7 +176,7 @@ final class MergeJoinSource: EvaluatingSource {
       case .asking:
         left.isSpent = true
         (position, hasPartner) = (0, false)
-        phase = try left.settle() && compare(left.keys, groupKeys) == 0 ? .pairing : .leaving
+        phase = try left.settle() && compare(left.keys, group.head) == 0 ? .pairing : .leaving
       case .leaving:
         if marksPartners, try nextLoneOfGroup() { return true }
         phase = .seeking
@@ -130,7 +194,13 @@ final class MergeJoinSource: EvaluatingSource {
   // MARK: Seeking
 
   @inline(__always)
-  private func compare(_ a: ValueBuffer, _ b: ValueBuffer) -> Int {
+  private func compare(_ a: Frame, _ b: Frame) -> Int {
+    guard isOneInteger, !a[0].isNull, !b[0].isNull else { return compareEach(a, b) }
+    return a[0].int < b[0].int ? -1 : a[0].int == b[0].int ? 0 : 1
+  }
+
+  @inline(never)
+  private func compareEach(_ a: Frame, _ b: Frame) -> Int {
     for place in orders.indices {
       let result = orders[place].compare(a[place], b[place])
       if result != 0 { return result }
@@ -151,7 +221,7 @@ final class MergeJoinSource: EvaluatingSource {
     left.isSpent = true
     guard kind.givesLoneLeftRows else { return false }
     left.show()
-    frame.setNull(right.slots)
+    right.showNulls()
     return true
   }
 
@@ -159,20 +229,14 @@ final class MergeJoinSource: EvaluatingSource {
     right.isSpent = true
     guard kind == .full else { return false }
     right.show()
-    frame.setNull(left.slots)
+    left.showNulls()
     return true
   }
 
   // MARK: The group
 
-  /// False where the keys have a null, which equals nothing.
   private func beginGroup() -> Bool {
-    keyArena.reset()
-    for place in orders.indices {
-      guard case let key = left.keys[place], !key.isNull else { return false }
-      groupKeys[place] = key.copied(into: keyArena)
-    }
-    group.removeAll()
+    guard group.begin(left.keys) else { return false }
     if marksPartners { havePartners.removeAll(keepingCapacity: true) }
     (phase, position, hasPartner) = (.pairing, 0, false)
     return true
@@ -199,33 +263,27 @@ final class MergeJoinSource: EvaluatingSource {
   @inline(__always)
   private func nextOfGroup() throws(SQLError) -> Bool {
     if position < group.count {
-      try showKept()
+      try tick()
+      try group.show(position, in: frame)
     } else {
       if position == 0 {
         right.show()
       } else {
-        guard try right.settle(), compare(right.keys, groupKeys) == 0 else { return false }
+        guard try right.settle(), compare(right.keys, group.head) == 0 else { return false }
       }
       right.isSpent = true
-      try group.append(frame, right.slots)
+      try group.append(frame)
       if marksPartners { havePartners.append(false) }
     }
     position &+= 1
     return true
   }
 
-  private func showKept() throws(SQLError) {
-    try tick()
-    let values = try group.columns(position, from: 0, count: right.slots.count)
-    for place in right.slots.indices { frame[right.slots[place]] = values[place] }
-  }
-
   private func nextLoneOfGroup() throws(SQLError) -> Bool {
     guard let lone = havePartners[position...].firstIndex(of: false) else { return false }
-    position = lone
-    try showKept()
-    position += 1
-    frame.setNull(left.slots)
+    try group.show(lone, in: frame)
+    position = lone + 1
+    left.showNulls()
     return true
   }
 }

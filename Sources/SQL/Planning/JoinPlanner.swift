@@ -551,8 +551,8 @@ final class JoinPlanner {
       zip(b.node.order, plan.keys).allSatisfy({ own, key in
         cluster.areEqual(own.expression, key.right.expression)
           && Planner.satisfies([own.by(key.right.expression)], [key.right])
-      }), case let keys = planner.keyCounts(plan, a.node, b.node), 3 * keys.left >= keys.right,
-      join.kind.givesLoneLeftRows || 3 * keys.right >= keys.left
+      }), case let keys = planner.keyCounts(plan, a.node, b.node), 2 * keys.left >= keys.right,
+      join.kind.givesLoneLeftRows || 2 * keys.right >= keys.left
     else { return nil }
     return planner.mergeJoin(plan, a.node, b.node, rows: join.rows)
   }

@@ -50,7 +50,9 @@ extension Planner {
       $0.expression.isEither($1.left.expression, $1.right.expression)
     }.map(\.0)
     func cost(_ node: PlanNode) -> Double {
-      (Planner.satisfies(node.order, wanted) ? node : sorted(node, wanted, saved: [])).cost(of: taken)
+      if Planner.satisfies(node.order, wanted) { return node.cost(of: taken) }
+      let byHeap = limit.map { node.cost + node.rows * max($0, 2).logarithm * Cost.compare }
+      return min(sorted(node, wanted, saved: []).cost(of: taken), byHeap ?? .infinity)
     }
     return cost(merged) < cost(hashed) ? merged : hashed
   }

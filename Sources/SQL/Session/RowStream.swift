@@ -44,7 +44,7 @@ final class RowStream {
     try running { () throws(SQLError) in try runner.open(session, parameters) }
     guard runner.plan.routineVolatility == .stable else { return }
     surroundings = session.surroundings
-    runner.stream = self
+    unsafe runner.stream = self
   }
 
   deinit { close() }
@@ -124,7 +124,7 @@ final class RowStream {
   func close() {
     guard isOpen else { return }
     isOpen = false
-    runner.stream = nil
+    unsafe runner.stream = nil
     runner.close()
     view.close()
   }
@@ -132,7 +132,7 @@ final class RowStream {
 
 extension SQLSession {
   /// Before a definition.
-  func finishStableStreams() throws(SQLError) { for runner in runners { try runner.stream?.finish(in: self) } }
+  func finishStableStreams() throws(SQLError) { for runner in runners { unsafe try runner.stream?.finish(in: self) } }
 
   fileprivate var surroundings: RowStream.Surroundings {
     RowStream.Surroundings(

@@ -31,8 +31,8 @@ final class StatementRunner {
   @safe @exclusivity(unchecked) var replanning: Replanning?
   /// Who has it open, from `open` to `close`, or to the session's end. A weak reference would slow down every other.
   unowned(unsafe) var reader: SQLSession?
-  /// Of a suspended query that calls stable functions.
-  weak var stream: RowStream?
+  /// Of a suspended query that calls stable functions, until that is closed.
+  unowned(unsafe) var stream: RowStream?
 
   init(
     _ plan: PlannedStatement, _ session: SQLSession, locking lockedTables: [TableLock] = [],

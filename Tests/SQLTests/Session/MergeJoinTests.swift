@@ -13,7 +13,7 @@ import Testing
       _ = session.lines(
         """
         CREATE TABLE \(table) (id int PRIMARY KEY, k int, n numeric, t text, v text);
-        INSERT INTO \(table) SELECT i, CASE WHEN i % 50 > 0 THEN i * i % (1300 + \(step)) END, round(i * 3 / 4, \(step) % 3),
+        INSERT INTO \(table) SELECT i, CASE WHEN i % 50 > 0 THEN i * i % (1290 + \(step)) END, round(i * 3 / 4, \(step) % 3),
           nullif(left(md5(i::text), 3), 'c4c'), md5((i * \(step))::text)
         FROM generate_series(\(step) / 10, 1500 + \(step)) i WHERE i % \(step) > 0
         """)
