@@ -63,6 +63,7 @@ import Testing
     "SELECT a.v, line.v, count(*) OVER (PARTITION BY a.id) FROM a LEFT JOIN line USING (id) ORDER BY 1, 2",
     "SELECT * FROM a FULL JOIN (SELECT id, max(v) FROM line GROUP BY id) s USING (id) ORDER BY id",
     "SELECT * FROM a FULL JOIN (SELECT * FROM b, LATERAL generate_series(0, b.id % 3) g) s USING (id) ORDER BY id, g",
+    "SELECT * FROM a LEFT JOIN (SELECT * FROM b, LATERAL (VALUES (k), (-k)) l (g) OFFSET 0) s USING (id) ORDER BY id, g",
     "SELECT i, (SELECT max(v) FROM (SELECT a.v || b.v AS v FROM a FULL JOIN b USING (id) ORDER BY id LIMIT i) s) FROM generate_series(1, 30) i",
   ])
   func underOtherOperators(_ query: String) { compare(query, isOrdered: true) }
