@@ -19,6 +19,7 @@
 #define _GNU_SOURCE
 #include "synod.h"
 
+#include <dirent.h>
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -44,7 +45,7 @@ static const int fault_signals[] = {SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SI
 enum {
   fault_count = sizeof fault_signals / sizeof *fault_signals,
   /// Descriptors below this that the process was started with stay open.
-  inherited_limit = 1024,
+  inherited_limit = 65536,
   frame_limit = 24,
   stack_size = 64 << 10,
   /// A fault within this time after clients can connect is early: 10 s.
@@ -155,8 +156,8 @@ static void close_on_exec(void) {
 #ifdef SYS_close_range
   closed = (int)syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);
 #endif
-  for (int descriptor = 3; descriptor < (closed == 0 ? inherited_limit : 65536); descriptor++) {
-    int stays = descriptor < inherited_limit && restart.inherited[descriptor];
+  for (int descriptor = 3; descriptor < inherited_limit; descriptor++) {
+    int stays = restart.inherited[descriptor];
     if (stays || closed != 0) (void)fcntl(descriptor, F_SETFD, stays ? 0 : FD_CLOEXEC);
   }
 }
@@ -223,6 +224,23 @@ static int keep_environment(void) {
   return 0;
 }
 
+static void note_descriptor(int descriptor) {
+  if (descriptor < 3 || descriptor >= inherited_limit) return;
+  int flags = fcntl(descriptor, F_GETFD);
+  restart.inherited[descriptor] = flags >= 0 && !(flags & FD_CLOEXEC);
+}
+
+/// A parent may take the closing of one for the end of the process, and a busy one hands down high numbers.
+static void note_descriptors(void) {
+  DIR *list = opendir("/proc/self/fd");
+  if (!list) {
+    for (int descriptor = 3; descriptor < inherited_limit; descriptor++) note_descriptor(descriptor);
+    return;
+  }
+  for (struct dirent *entry; (entry = readdir(list));) note_descriptor(atoi(entry->d_name));
+  closedir(list);
+}
+
 int synod_restart_arm(int count, char *const *arguments, unsigned early) {
   if (atomic_load(&restart.is_armed) || count < 1) return EINVAL;
   int code = keep_environment();
@@ -230,10 +248,7 @@ int synod_restart_arm(int count, char *const *arguments, unsigned early) {
   if (code != 0) return code;
   restart.arguments = arguments;
   restart.early = early;
-  for (int descriptor = 3; descriptor < inherited_limit; descriptor++) {
-    int flags = fcntl(descriptor, F_GETFD);
-    restart.inherited[descriptor] = flags >= 0 && !(flags & FD_CLOEXEC);
-  }
+  note_descriptors();
   dl_iterate_phdr(note_program, NULL);
   // Whoever started the process may have held them back, as threads of a pool do: a signal that is sent would wait for ever.
   sigset_t faults;
