@@ -1,10 +1,26 @@
 package import Encoding
+internal import Platform
 
 /// What an engine's cursor merges.
 enum EngineSource: InternalCursor {
   case memtable(MemtableCursor)
   case level(LevelCursor)
   case taken(TakenCursor)
+
+  /// For what is done for each entry or block: a `switch` over the source itself counts its cursor.
+  @unsafe private enum Lent {
+    case memtable(Uncounted<MemtableCursor>)
+    case level(Uncounted<LevelCursor>)
+    case taken(Uncounted<TakenCursor>)
+  }
+
+  @inline(__always) private var lent: Lent {
+    switch self {
+    case .memtable(let cursor): unsafe .memtable(Uncounted(cursor))
+    case .level(let cursor): unsafe .level(Uncounted(cursor))
+    case .taken(let cursor): unsafe .taken(Uncounted(cursor))
+    }
+  }
 
   @inline(__always) mutating func seekToFirst() throws(StorageError) {
     switch self {
@@ -23,10 +39,12 @@ enum EngineSource: InternalCursor {
   }
 
   @inline(__always) mutating func seek(_ key: UnsafeRawBufferPointer, _ version: Version) throws(StorageError) {
-    switch self {
-    case .memtable(let cursor): unsafe cursor.seek(key, version)
-    case .level(let cursor): unsafe try cursor.seek(key, version)
-    case .taken(let cursor): unsafe try cursor.seek(key, version)
+    switch unsafe lent {
+    case .memtable(let source): unsafe source.use { unsafe $0.seek(key, version) }
+    case .level(let source):
+      unsafe try source.use { (cursor) throws(StorageError) in unsafe try cursor.seek(key, version) }
+    case .taken(let source):
+      unsafe try source.use { (cursor) throws(StorageError) in unsafe try cursor.seek(key, version) }
     }
   }
 
@@ -39,15 +57,15 @@ enum EngineSource: InternalCursor {
   }
 
   @inline(__always) mutating func next() throws(StorageError) {
-    switch self {
-    case .memtable(let cursor): cursor.next()
-    case .level(let cursor): try cursor.next()
-    case .taken(let cursor): try cursor.next()
+    switch unsafe lent {
+    case .memtable(let source): unsafe source.use { $0.next() }
+    case .level(let source): unsafe try source.use { (cursor) throws(StorageError) in try cursor.next() }
+    case .taken(let source): unsafe try source.use { (cursor) throws(StorageError) in try cursor.next() }
     }
   }
 
   @inline(__always) mutating func leaveKey() throws(StorageError) {
-    if case .memtable(let cursor) = self { cursor.leaveKey() } else { try next() }
+    if case .memtable(let source) = unsafe lent { unsafe source.use { $0.leaveKey() } } else { try next() }
   }
 
   @inline(__always) mutating func previous() throws(StorageError) {
@@ -118,10 +136,13 @@ extension EngineSource {
   mutating func collect(
     into batch: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) throws(StorageError) -> Bool {
-    switch self {
-    case .memtable(let cursor): unsafe cursor.collect(into: batch, before: limit, at: snapshot)
-    case .level(let cursor): unsafe try cursor.collect(into: batch, before: limit, at: snapshot)
-    case .taken(let cursor): unsafe cursor.collect(into: batch, before: limit, at: snapshot)
+    switch unsafe lent {
+    case .memtable(let source): unsafe source.use { unsafe $0.collect(into: batch, before: limit, at: snapshot) }
+    case .level(let source):
+      unsafe try source.use { (cursor) throws(StorageError) in
+        unsafe try cursor.collect(into: batch, before: limit, at: snapshot)
+      }
+    case .taken(let source): unsafe source.use { unsafe $0.collect(into: batch, before: limit, at: snapshot) }
     }
   }
 
@@ -186,7 +207,7 @@ package final class EngineCursor {
     let hasDeletions = unsafe other.lower.withUnsafeBytes { lower in
       unsafe upper.withUnsafeBytes { unsafe state.hasRangeDeletions(from: lower, through: $0, at: snapshot) }
     }
-    guard !hasDeletions, unsafe cursor.begin(other) else { return false }
+    guard !hasDeletions, unsafe Uncounted(cursor).use({ $0.begin(other) }) else { return false }
     range = other
     return true
   }
@@ -202,7 +223,7 @@ package final class EngineCursor {
   /// there. Use either this or `next()`.
   package func next(into batch: RowBatch, atMost limit: Int, withKeys: Bool) throws(StorageError) {
     batch.begin(limit, withKeys: withKeys)
-    unsafe try cursor.next(into: batch)
+    unsafe try Uncounted(cursor).use { (cursor) throws(StorageError) in try cursor.next(into: batch) }
   }
 
   /// Makes the next `next()` return the first key at or after `key` (for a reverse cursor: at or before it). Never goes

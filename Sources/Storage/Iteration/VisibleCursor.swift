@@ -45,10 +45,10 @@ package final class VisibleCursor<Base: InternalCursor> {
   @exclusivity(unchecked) private(set) var deletionsPassed = 0
 
   /// The key that was decided last; or one that was only sought, if `isSought`.
-  @exclusivity(unchecked) private var lastKey = OwnedBytes()
+  private let lastKey = OwnedBytes()
   @exclusivity(unchecked) private var isSought = false
   /// Backward: the value of the current key, copied.
-  @exclusivity(unchecked) private var lastValue = OwnedBytes()
+  private let lastValue = OwnedBytes()
   @exclusivity(unchecked) private var lastVersion = Version.zero
   @exclusivity(unchecked) private var state = State.new
   /// It has had another range before this one.
@@ -241,8 +241,8 @@ package final class VisibleCursor<Base: InternalCursor> {
   }
 
   private func seekLower() throws(StorageError) {
-    if unsafe hasMoved, let upper {
-      unsafe try base.seek(from: lower.bytes, before: upper.bytes, at: snapshot)
+    if unsafe hasMoved, let upper = unsafe upper?.bytes {
+      unsafe try base.seek(from: lower.bytes, before: upper, at: snapshot)
     } else {
       unsafe try base.seek(lower.bytes, snapshot)
     }
@@ -383,7 +383,7 @@ package final class VisibleCursor<Base: InternalCursor> {
       unsafe state = .ended
       try base.leaveKey()
       try passOlderVersions()
-      if isNearHead, base.isValid, base.kind != .put { earlier = unsafe lastKey.array }
+      if isNearHead, base.isValid, base.kind != .put { earlier = lastKey.array }
     case .positioned:
       unsafe state = .ended
       if unsafe keyBeforeHole != nil { try passHole(behind: unsafe keyBeforeHole.take()) }
@@ -394,7 +394,7 @@ package final class VisibleCursor<Base: InternalCursor> {
     }
     unsafe state = .ended
     while base.isValid, unsafe stepsLeft > 0 {
-      if let upper, unsafe compareKeys(base.key, upper.bytes) >= 0 { return }
+      if let upper = unsafe upper?.bytes, unsafe compareKeys(base.key, upper) >= 0 { return }
       try passHidden()
       let before = unsafe batch.count
       if unsafe try base.collect(into: batch, before: upper?.bytes, at: snapshot) {
@@ -485,7 +485,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         if let passed { try leapBack(after: passed) }
         continue
       }
-      if let count = passed.take(), count > 0 { unsafe tellGap(of: count, downTo: lastKey) }
+      if let count = passed.take(), count > 0 { tellGap(of: count, downTo: lastKey) }
       if hasDeletions {
         let deleted = unsafe deletions.newestVersion(covering: lastKey.bytes)
         if unsafe deleted > lastVersion {

@@ -1,4 +1,5 @@
 package import Encoding
+internal import Platform
 
 /// A cursor over a run: its tables one after the other, each opened when it is reached; range deletions are left aside.
 package final class LevelCursor: InternalCursor {
@@ -22,6 +23,9 @@ package final class LevelCursor: InternalCursor {
     self.cacheUse = cacheUse
     self.abridged = abridged
   }
+
+  /// While it stands on an entry.
+  @inline(__always) private var current: Uncounted<TableCursor> { unsafe cursor.uncounted.unsafelyUnwrapped }
 
   package var isValid: Bool { unsafe hasEntry }
   package var key: UnsafeRawBufferPointer { unsafe cursor.unsafelyUnwrapped.key }
@@ -48,8 +52,7 @@ package final class LevelCursor: InternalCursor {
   package func seek(_ key: UnsafeRawBufferPointer, _ version: Version) throws(StorageError) {
     unsafe hasEntry = false
     try enter(unsafe run.firstIndex(reaching: key))
-    guard let cursor = unsafe cursor else { return }
-    unsafe try cursor.seek(key, version)
+    unsafe try cursor.uncounted?.use { (cursor) throws(StorageError) in unsafe try cursor.seek(key, version) }
     try goOn()
   }
 
@@ -64,18 +67,16 @@ package final class LevelCursor: InternalCursor {
 
   @inline(__always)
   package func next() throws(StorageError) {
-    let cursor = unsafe cursor.unsafelyUnwrapped
     unsafe hasEntry = false
-    try cursor.next()
-    if unsafe cursor.isValid { unsafe hasEntry = true } else { try goOn() }
+    unsafe try current.use { (cursor) throws(StorageError) in try cursor.next() }
+    if unsafe cursor.unsafelyUnwrapped.isValid { unsafe hasEntry = true } else { try goOn() }
   }
 
   @inline(__always)
   package func previous() throws(StorageError) {
-    let cursor = unsafe cursor.unsafelyUnwrapped
     unsafe hasEntry = false
-    try cursor.previous()
-    if unsafe cursor.isValid { unsafe hasEntry = true } else { try goBack() }
+    unsafe try current.use { (cursor) throws(StorageError) in try cursor.previous() }
+    if unsafe cursor.unsafelyUnwrapped.isValid { unsafe hasEntry = true } else { try goBack() }
   }
 
   package func giveBlocks(to batch: RowBatch) {
@@ -87,8 +88,9 @@ package final class LevelCursor: InternalCursor {
     into batch: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) throws(StorageError) -> Bool {
     unsafe hasEntry = false
-    // Called on an entry, which is a table's cursor's.
-    let isDecided = unsafe try cursor.unsafelyUnwrapped.collect(into: batch, before: limit, at: snapshot)
+    let isDecided = unsafe try current.use { (cursor) throws(StorageError) in
+      unsafe try cursor.collect(into: batch, before: limit, at: snapshot)
+    }
     unsafe hasEntry = true
     return isDecided
   }

@@ -1,5 +1,6 @@
 package import Encoding
 internal import Glibc
+internal import Platform
 
 // A cursor keeps three places: an entry of the root (the leaf), one of the leaf (the data block), one of the data block.
 // Leaf and data block are pinned by references of the cursor's own, so that it may stand as long as it likes.
@@ -207,7 +208,7 @@ package final class TableCursor: @unsafe InternalCursor {
 
   /// Gives the data block away, which is about to be left.
   func surrenderBlock() {
-    if let batch = unsafe batch { unsafe batch.keep(&dataPin) }
+    unsafe batch.uncounted?.use { unsafe $0.keep(&dataPin) }
   }
 
   package func collect(

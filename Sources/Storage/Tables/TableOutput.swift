@@ -85,7 +85,10 @@ package final class TableOutput {
       unsafe lastKey.assign(key)
       hasKey = true
     }
-    unsafe try openBuilder().add(key, version, kind, value)
+    if builder == nil { _ = try openBuilder() }
+    unsafe try builder.uncounted?.use { (builder) throws(StorageError) in
+      unsafe try builder.add(key, version, kind, value)
+    }
   }
 
   /// Finishes the last table, with the range deletions that are left. The tables, in key order.
