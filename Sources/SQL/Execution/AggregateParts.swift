@@ -1,5 +1,6 @@
 // What GROUP BY keeps (see AggregateSource.swift): the states of its groups, and the aggregates.
 
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -35,10 +36,10 @@ final class GroupStates {
 /// An aggregate as the loop over the rows sees it: nothing in here is counted.
 @unsafe
 struct AggregateStep {
-  let runner: Unmanaged<AggregateRunner>
+  let runner: Uncounted<AggregateRunner>
   /// The first argument, if there is one.
-  let argument: Unmanaged<CompiledExpression>?
-  let filter: Unmanaged<CompiledExpression>?
+  let argument: Uncounted<CompiledExpression>?
+  let filter: Uncounted<CompiledExpression>?
   /// The filter, where it is so plain.
   let test: ColumnTest?
   let shape: AggregateFunction.Shape
@@ -49,9 +50,9 @@ struct AggregateStep {
   let recent: RecentNumbers?
 
   init(_ runner: AggregateRunner) {
-    unsafe self.runner = .passUnretained(runner)
-    unsafe argument = runner.arguments.first.map { unsafe Unmanaged.passUnretained($0) }
-    unsafe filter = runner.filter.map { unsafe Unmanaged.passUnretained($0) }
+    unsafe self.runner = Uncounted(runner)
+    unsafe argument = runner.arguments.first.uncounted
+    unsafe filter = runner.filter.uncounted
     unsafe test = runner.test
     unsafe stateOffset = runner.stateOffset
     let isSimple =

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -27,8 +28,8 @@ final class AggregateSource: EvaluatingSource {
   private let sharedSlots: [FrameSlot]
   private let runners: [AggregateRunner]
   let steps: UnsafeMutableBufferPointer<AggregateStep>
-  /// The slots of the keys, if all of them are plain columns.
-  private let plainKeys: [FrameSlot]?
+  /// The slots of the keys that are plain columns.
+  private let plainKeys: [FrameSlot]
   private let hasSets: Bool
   /// The keys of each grouping set; those of set `n` from `setStarts[n]` on.
   private let setKeys: [Int]
@@ -87,8 +88,7 @@ final class AggregateSource: EvaluatingSource {
     self.runners = runners
     unsafe steps = .allocate(capacity: adding.count)
     for (index, runner) in adding.enumerated() { unsafe steps.initializeElement(at: index, to: AggregateStep(runner)) }
-    let columns = keys.compactMap(\.column)
-    plainKeys = columns.count == keys.count ? columns : nil
+    plainKeys = keys.compactMap(\.column)
     hasSets = node.sets.count > 1 || (node.sets.count == 1 && node.sets[0].count != node.keys.count)
     setKeys = node.sets.flatMap { Set($0).sorted() }
     setStarts = node.sets.reduce(into: [0]) { $0.append($0[$0.count - 1] + Set($1).count) }
@@ -121,7 +121,12 @@ final class AggregateSource: EvaluatingSource {
     stateArena.reset()
     unsafe nextCheckBytes = 1 << 20
     unsafe hashes.removeAll(keepingCapacity: true)
-    for runner in runners { runner.buffered?.removeAll() }
+    forEachRunner { $0.buffered?.removeAll() }
+  }
+
+  @inline(__always)
+  private func forEachRunner<E>(_ body: (AggregateRunner) throws(E) -> Void) throws(E) {
+    for index in runners.indices { unsafe try Uncounted(runners[index]).use(body) }
   }
 
   // MARK: Groups
@@ -137,9 +142,9 @@ final class AggregateSource: EvaluatingSource {
     }
     keyStore.set(row, keyOrders.count, Value(set))
     let group = states.add()
-    for runner in runners {
+    try forEachRunner { (runner) throws(SQLError) in
       unsafe runner.function.initialize(states[group] + runner.stateOffset)
-      guard let direct = runner.directArgument else { continue }
+      guard let direct = runner.directArgument else { return }
       unsafe orderedSet(group, runner.stateOffset).pointee.direct = try direct.value(frame, &context).copied(
         into: stateArena)
     }
@@ -354,14 +359,14 @@ final class AggregateSource: EvaluatingSource {
   }
 
   @inline(never)
-  private func holds(_ filter: Unmanaged<CompiledExpression>, ofStep index: Int) throws(SQLError) -> Bool {
+  private func holds(_ filter: Uncounted<CompiledExpression>, ofStep index: Int) throws(SQLError) -> Bool {
     if let test = unsafe steps[index].test { return test.holds(frame) }
-    return unsafe try filter.takeUnretainedValue().holds(frame, &context)
+    return unsafe try filter.holds(frame, &context)
   }
 
   @inline(never)
   private func evaluateArgument(_ step: AggregateStep) throws(SQLError) -> Value {
-    unsafe try step.argument.unsafelyUnwrapped.takeUnretainedValue().value(frame, &context)
+    unsafe try step.argument.unsafelyUnwrapped.value(frame, &context)
   }
 
   /// Gives the row in the frame to an aggregate that has no shape of its own.
@@ -369,22 +374,25 @@ final class AggregateSource: EvaluatingSource {
   private func call(
     _ step: AggregateStep, _ state: UnsafeMutableRawPointer, _ group: Int
   ) throws(SQLError) {
-    let runner = unsafe step.runner.takeUnretainedValue()
-    var hasNull = false
-    for index in runner.arguments.indices {
-      let value = unsafe try runner.arguments[index].value(frame, &context)
-      if value.isNull { hasNull = true }
-      runner.values[index] = value
+    unsafe try step.runner.use { (runner) throws(SQLError) in
+      var hasNull = false
+      for index in runner.arguments.indices {
+        let value = unsafe try runner.arguments.value(index, frame, &context)
+        if value.isNull { hasNull = true }
+        runner.values[index] = value
+      }
+      if hasNull, runner.function.isStrict { return }
+      if let rows = unsafe runner.buffered.uncounted {
+        return unsafe try rows.use { (rows) throws(SQLError) in try buffer(runner, rows, group) }
+      }
+      try unsafe runner.function.accumulate(
+        state, Arguments(runner.values.pointer, count: runner.arguments.count), &context)
     }
-    if hasNull, runner.function.isStrict { return }
-    if let rows = runner.buffered { return try buffer(runner, rows, group) }
-    try unsafe runner.function.accumulate(
-      state, Arguments(runner.values.pointer, count: runner.arguments.count), &context)
   }
 
   private func buffer(_ runner: AggregateRunner, _ rows: BufferedRows, _ group: Int) throws(SQLError) {
     for index in rows.otherKeys.indices {
-      rows.row[runner.arguments.count + index] = unsafe try rows.otherKeys[index].value(frame, &context)
+      rows.row[runner.arguments.count + index] = unsafe try rows.otherKeys.value(index, frame, &context)
     }
     if rows.add(to: group), rows.store.count & 0xfff == 0 || rows.store.hasGrown {
       try state.services.checkInterrupt()
@@ -401,7 +409,7 @@ final class AggregateSource: EvaluatingSource {
 
   @inline(__always)
   func evaluateKeys() throws(SQLError) {
-    if let plainKeys {
+    if plainKeys.count == keys.count {
       for index in plainKeys.indices { keyValues[index] = frame[plainKeys[index]] }
       return
     }
@@ -534,7 +542,7 @@ final class AggregateSource: EvaluatingSource {
     // An array or a text is put together from its state beside it.
     try StatementMemory.require(stateArena.reservedBytes)
     let start = unsafe states[group]
-    for runner in runners {
+    try forEachRunner { (runner) throws(SQLError) in
       if runner.buffered != nil { try drain(runner, group) }
       if let offset = runner.valuesOffset {
         unsafe orderedSet(group, runner.stateOffset).pointee.takeValues(of: orderedSet(group, offset).pointee)

@@ -97,8 +97,7 @@ internal import Values
   }
 
   private func keepRow() {
-    let place = store.addRow()
-    for column in 0...groupColumn { store.set(place, column, row[column]) }
+    unsafe Uncounted(store).use { $0.append(row.arguments) }
   }
 
   private func enter(_ group: Int) -> Bool {
@@ -164,7 +163,7 @@ internal import Values
     var last: Int?
     var meter = StopMeter()
     while position < sorted.count, case let next = Int(sorted[position]), store.value(next, groupColumn).int == group {
-      store.lookAhead(from: position, in: sorted)
+      unsafe Uncounted(store).use { $0.lookAhead(from: position, in: sorted) }
       position += 1
       try meter.spend(64)
       if isDistinct, !refusesDuplicates, let last, compare(last, next, by: 1..<orders.count) == 0 { continue }

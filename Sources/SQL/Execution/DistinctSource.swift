@@ -65,7 +65,7 @@ final class DistinctSource: EvaluatingSource {
   }
 
   private func isNew() throws(SQLError) -> Bool {
-    if let run { return unsafe try run.begins(frame, &context) }
+    if let begins = unsafe try run?.begins(frame, &context) { return begins }
     unsafe try keys.evaluate(frame, &context, into: values)
     guard let spill else {
       let (_, isNew) = seen.insert(values)

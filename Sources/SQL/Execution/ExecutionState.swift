@@ -156,8 +156,10 @@ final class ExecutionState: EvaluationHost {
   var hasPolicies = false
   private let parameterArena = Arena(initialBytes: 256)
   // Unsafe: the session owns its statements and their states. A checked reference would be counted at every use.
-  private unowned(unsafe) let session: any StatementServices
+  private unowned(unsafe) let session: SQLSession
   var services: any StatementServices { unsafe session }
+  /// For what is asked with every row.
+  var uncountedSession: Uncounted<SQLSession> { unsafe Uncounted(session) }
   /// What ends the statement.
   let stop: StopView
   /// Set before every execution.
@@ -184,7 +186,7 @@ final class ExecutionState: EvaluationHost {
   var isInstrumented: Bool { measuring != .none }
 
   init(
-    _ plan: PlannedStatement, services: any StatementServices, measuring: Measuring = .none
+    _ plan: PlannedStatement, services: SQLSession, measuring: Measuring = .none
   ) throws(SQLError) {
     self.plan = plan
     unsafe session = services
@@ -338,7 +340,7 @@ final class ExecutionState: EvaluationHost {
   var outlines: JSONOutlines { services.outlines }
 
   func subplan(_ id: Int, _ arguments: Arguments, _ context: inout EvaluationContext) throws(SQLError) -> Value {
-    try subplans[id].value(arguments, &context)
+    unsafe try Uncounted(subplans[id]).use { (runner) throws(SQLError) in try runner.value(arguments, &context) }
   }
   func checkInterrupt() throws(SQLError) { try services.checkInterrupt() }
   func setting(_ name: String) -> String? { services.setting(name) }
@@ -382,7 +384,7 @@ class RowSource {
   @inline(never)
   private final func look() throws(SQLError) {
     unsafe rowsToLook = RowSource.rowsBetweenLooks
-    try state.services.checkInterrupt()
+    unsafe try state.uncountedSession.checkInterrupt()
   }
 
   func open() throws(SQLError) { fatalError("abstract") }
@@ -404,6 +406,18 @@ class RowSource {
   func countRows() throws(SQLError) -> Int { fatalError("not countable") }
   /// What EXPLAIN ANALYZE tells of the last execution beside rows and times.
   var told: [String] { [] }
+}
+
+extension Uncounted<RowSource> {
+  @inline(__always)
+  func next() throws(SQLError) -> Bool { unsafe try use { (source) throws(SQLError) in try source.next() } }
+}
+
+extension Uncounted<SQLSession> {
+  @inline(__always)
+  func checkInterrupt() throws(SQLError) {
+    unsafe try use { (session) throws(SQLError) in try session.checkInterrupt() }
+  }
 }
 
 /// A source that evaluates expressions: it has an arena, whose values last until its next row.
@@ -430,7 +444,6 @@ class EvaluatingSource: RowSource {
   /// Takes over the settings of a new execution.
   @inline(__always)
   final func refresh() {
-    let state = self.state
     unsafe openings &+= 1
     if unsafe generation != state.generation {
       unsafe openings = 1

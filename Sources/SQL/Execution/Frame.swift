@@ -37,11 +37,30 @@ extension CompiledExpression {
   }
 }
 
+extension Uncounted<CompiledExpression> {
+  @inline(__always)
+  func value(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Value {
+    unsafe try use { (expression) throws(SQLError) in
+      if let column = expression.column { frame[column] } else { try expression.value(frame, &context) }
+    }
+  }
+  @inline(__always)
+  func holds(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
+    unsafe try use { (expression) throws(SQLError) in try expression.holds(frame, &context) }
+  }
+}
+
 extension [CompiledExpression] {
+  /// The value of one of them, which is not counted: the list must be a property's.
+  @unsafe @inline(__always)
+  func value(_ place: Int, _ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Value {
+    unsafe try Uncounted(self[place]).value(frame, &context)
+  }
+
   /// Their values over the frame, each at its place. A loop in the caller would count its properties for each of them.
   @inline(never)
   func evaluate(_ frame: Frame, _ context: inout EvaluationContext, into values: ValueBuffer) throws(SQLError) {
-    for place in indices { values[place] = try self[place].value(frame, &context) }
+    for place in indices { values[place] = unsafe try value(place, frame, &context) }
   }
 }
 
@@ -175,9 +194,10 @@ final class RowStore {
 
   /// Sorted rows lie all over: asks the memory for one that is read soon, and for the bytes of one that is read sooner.
   @inline(__always)
-  func lookAhead(from place: Int, in order: [Int32]) {
-    guard order.count > 4096, place &+ 16 < order.count else { return }
-    let (far, near) = unsafe (base + Int(order[place &+ 16]) &* width, base + Int(order[place &+ 8]) &* width)
+  func lookAhead(from place: Int, in order: @autoclosure () -> [Int32]) {
+    // A list that was passed would be counted.
+    guard order().count > 4096, place &+ 16 < order().count else { return }
+    let (far, near) = unsafe (base + Int(order()[place &+ 16]) &* width, base + Int(order()[place &+ 8]) &* width)
     unsafe prefetch(address: far)
     unsafe prefetch(address: far + (min(width, 4) &- 1))
     for column in 0..<min(width, 4) where unsafe near[column].kind == .bytes {
@@ -205,6 +225,12 @@ final class RowStore {
       unsafe target.pointee = kept(frame[slot])
       unsafe target += 1
     }
+  }
+  /// Columns that are missing are null.
+  @inline(__always)
+  func append(_ values: Arguments) {
+    let row = addRow()
+    for column in 0..<width { set(row, column, column < values.count ? values[column] : .null) }
   }
   /// Puts the columns from `first` on back into `slots`.
   @inline(__always)

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -115,7 +116,7 @@ final class HashJoinSource: EvaluatingSource {
       var hash: UInt64 = 0
       var hasNull = false
       for index in 0..<keyCount {
-        let value = unsafe try buildKeys[index].value(frame, &context)
+        let value = unsafe try buildKeys.value(index, frame, &context)
         if value.isNull { hasNull = true }
         hash = ValueOrder.mix(hash ^ orders[index].hash(value))
         store.set(row, index, value)
@@ -175,7 +176,7 @@ final class HashJoinSource: EvaluatingSource {
   private func readKeys() throws(SQLError) -> Bool {
     var hash: UInt64 = 0
     for index in probeKeys.indices {
-      let value = unsafe try probeKeys[index].value(frame, &context)
+      let value = unsafe try probeKeys.value(index, frame, &context)
       if value.isNull { return false }
       probeValues[index] = value
       hash = ValueOrder.mix(hash ^ orders[index].hash(value))
@@ -259,7 +260,7 @@ final class HashJoinSource: EvaluatingSource {
           continue
         }
         previous = 0
-        if let band, current != 0 { try search(band) }
+        if current != 0 { unsafe try band.uncounted?.use { (band) throws(SQLError) in try search(band) } }
       }
       if kind == .rightSemi || kind == .rightAnti ? try nextUnlinked() : try nextMatch() { return true }
       hasProbe = false
@@ -282,7 +283,7 @@ final class HashJoinSource: EvaluatingSource {
       if condition != nil || (kind != .semi && kind != .anti) {
         store.load(row, frame, buildSlots, from: orders.count)
       }
-      if let condition, unsafe !(try condition.holds(frame, &context)) {
+      if let condition = unsafe condition.uncounted, unsafe !(try condition.holds(frame, &context)) {
         failedPairs &+= 1
         continue
       }

@@ -9,8 +9,10 @@ struct HashedNumbers {
   var count: Int { hashes.count }
   var usedBytes: Int { (places.count + hashes.count) * 4 }
 
+  ///
+  /// It changes nothing, but a property that is only read would be copied for the time of `isWanted`.
   @inline(__always)
-  func first<E: Error>(_ hash: UInt32, where isWanted: (Int) throws(E) -> Bool) throws(E) -> Int? {
+  mutating func first<E: Error>(_ hash: UInt32, where isWanted: (Int) throws(E) -> Bool) throws(E) -> Int? {
     guard !places.isEmpty else { return nil }
     var place = Int(hash) & (places.count - 1)
     while case let number = Int(places[place]) - 1, number >= 0 {

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -44,7 +45,7 @@ final class NestedLoopSource: EvaluatingSource {
       try tick()
       while try inner.next() {
         try tick()
-        if let condition {
+        if let condition = unsafe condition.uncounted {
           arena.reset()
           guard unsafe try condition.holds(frame, &context) else { continue }
         }

@@ -24,7 +24,7 @@ final class KeyRun {
   func begins(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
     var differs = last.count == 0
     for index in keys.indices {
-      given[index] = try keys[index].value(frame, &context)
+      given[index] = unsafe try keys.value(index, frame, &context)
       differs = differs || orders[index].compare(last.value(0, index), given[index]) != 0
     }
     guard differs else { return false }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -60,7 +61,7 @@ final class LongRows {
 
   /// Whether the filter holds; nil if only the whole row tells.
   private func test(_ row: AbridgedRow, _ source: TableSource) throws(SQLError) -> Bool? {
-    guard let filter = source.filter else { return true }
+    guard let filter = unsafe source.filter.uncounted else { return true }
     if try decode(source.filterPlaces, of: row, source) {
       return unsafe try filter.holds(source.frame, &source.context)
     }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -46,14 +47,14 @@ final class MemoizeSource: RowSource {
       table = MemoTable(plan, limitBytes: min(state.services.workMemoryBytes, Self.mostSizeBytes))
       credit = Self.firstCredit
     }
-    if let table, let hash = table.hash(frame) {
-      if let rows = table.find(frame, hash) {
+    if let hash = unsafe table.uncounted?.use({ $0.hash(frame) }) {
+      if let rows = unsafe table.uncounted?.use({ $0.find(frame, hash) }) {
         (phase, left, missesSinceHit) = (.giving, rows, 0)
         credit += Self.creditOfHit * Self.price(rows.count)
         hits += 1
         return
       }
-      missed(table, hash)
+      if let table { missed(table, hash) }
     }
     misses += 1
     try input.open()
@@ -81,7 +82,7 @@ final class MemoizeSource: RowSource {
     case .giving:
       guard let row = left.popFirst() else { return false }
       try tick()
-      table?.load(row, frame)
+      unsafe table.uncounted?.use { $0.load(row, frame) }
       return true
     case .keeping:
       let hasRow = try input.next()

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -78,6 +79,7 @@ final class ModificationRunner {
     returning = try compile(bound.returning.map(\.expression))
     output = ValueBuffer(returning.count)
     new = ValueBuffer(bound.table.columns.count)
+    assigned = ValueBuffer(bound.table.columns.count)
     old = ValueBuffer(bound.table.columns.count)
     recheck = try bound.recheck.map { (e) throws(SQLError) in try CompiledExpression(e, asCondition: true) }
     var checks: [(view: String, condition: CompiledExpression)] = []
@@ -218,6 +220,18 @@ final class ModificationRunner {
     return unsafe try state.transaction.outsideView(body)
   }
 
+  /// `writing` of one row, during which the target and the transaction stay.
+  @inline(__always)
+  private func write(_ body: (TableWriter, Transaction) throws(SQLError) -> Void) throws(SQLError) {
+    try writing { () throws(SQLError) in
+      unsafe try Uncounted(writer).use { (writer) throws(SQLError) in
+        unsafe try Uncounted<Transaction>(state.transaction).use { (transaction) throws(SQLError) in
+          try body(writer, transaction)
+        }
+      }
+    }
+  }
+
   // MARK: Triggers
 
   /// What the statement does, for its triggers.
@@ -300,8 +314,8 @@ final class ModificationRunner {
     try checkUnmoved(row)
     try obeyPolicies(moment, row)
     let isRouted = members != nil
-    try writing { () throws(SQLError) in
-      unsafe try writer.insert(row, isRouted: isRouted, state.transaction, &evaluator.context)
+    try write { (writer, transaction) throws(SQLError) in
+      unsafe try writer.insert(row, isRouted: isRouted, transaction, &evaluator.context)
     }
     try after(.insert, old: nil, new: row)
     target.show(row, in: new)
@@ -508,7 +522,7 @@ final class ModificationRunner {
   @inline(__always)
   private func compute(_ places: [Int], _ values: [CompiledExpression]) throws(SQLError) {
     for (index, place) in places.enumerated() {
-      assigned[place] = unsafe try values[index].value(state.frame, &evaluator.context)
+      assigned[place] = unsafe try values.value(index, state.frame, &evaluator.context)
     }
   }
 
@@ -517,7 +531,7 @@ final class ModificationRunner {
     for place in 0..<old.count { new[place] = old[place] }
     for place in places { new[place] = assigned[place] }
   }
-  private lazy var assigned = ValueBuffer(planned.bound.table.columns.count)
+  private let assigned: ValueBuffer
 
   // MARK: Update and delete
 
@@ -639,9 +653,9 @@ final class ModificationRunner {
       return true
     }
     try obeyPolicies(.update, row)
-    try writing { () throws(SQLError) in
+    try write { (writer, transaction) throws(SQLError) in
       unsafe try writer.update(
-        key.bytes, old: before, new: row, isRouted: members != nil, state.transaction, &evaluator.context)
+        key.bytes, old: before, new: row, isRouted: members != nil, transaction, &evaluator.context)
     }
     if isPart, unsafe !writer.lastKey.equals(key.bytes) { _ = claim(writer.lastKey) }
     try after(.update, old: before, new: row)
@@ -666,8 +680,8 @@ final class ModificationRunner {
     try checkUntouched()
     if target.triggers != nil { noteChange() }
     unsafe hasRemoved = true
-    try writing { () throws(SQLError) in
-      unsafe try writer.delete(key.bytes, old: before, state.transaction, &evaluator.context)
+    try write { (writer, transaction) throws(SQLError) in
+      unsafe try writer.delete(key.bytes, old: before, transaction, &evaluator.context)
     }
     try after(.delete, old: before, new: nil)
     if members != nil { try collect(.delete, old: old, new: nil) }

@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -109,9 +110,10 @@ class TableSource: EvaluatingSource {
       if !abridged.isOn { longRows?.noteWhole(hasPassed: hasPassed, self) }
       return hasPassed
     }
-    let known = if let longRows { longRows } else { try LongRows(plan) }
-    longRows = known
-    return try known.accept(row, isCertain: isCertain, self)
+    if longRows == nil { longRows = try LongRows(plan) }
+    return unsafe try longRows.uncounted.unsafelyUnwrapped.use { (known) throws(SQLError) in
+      try known.accept(row, isCertain: isCertain, self)
+    }
   }
 
   /// `accept` for the row that has come abridged.
@@ -121,7 +123,7 @@ class TableSource: EvaluatingSource {
 
   @inline(__always)
   private final func accept(whole row: Bytes, isCertain: Bool) throws(SQLError) -> Bool {
-    if let filter {
+    if let filter = unsafe filter.uncounted {
       unsafe try filterDecoder.decode(row, into: frame.base + base)
       if !isCertain, unsafe try !filter.holds(frame, &context) { return false }
     }
@@ -142,7 +144,9 @@ class TableSource: EvaluatingSource {
   @inline(__always)
   final func row(under key: Bytes) throws(SQLError) -> Bytes? {
     let row = unsafe try sqlErrors { () throws(TransactionError) in
-      unsafe try transaction.get(key.buffer, abridged: abridged.isOn)
+      unsafe try Uncounted(transaction).use { (own) throws(TransactionError) in
+        unsafe try own.get(key.buffer, abridged: abridged.isOn)
+      }
     }
     return unsafe row.map { unsafe Bytes($0) }
   }
@@ -490,7 +494,7 @@ final class IndexScanSource: TableSource {
 
   override func next() throws(SQLError) -> Bool {
     while true {
-      guard let cursor = cursor.current else {
+      guard cursor.current != nil else {
         guard nextRange < ranges.count else { return ahead.end() }
         let range = ranges[nextRange]
         nextRange += 1
@@ -500,15 +504,15 @@ final class IndexScanSource: TableSource {
         continue
       }
       while true {
-        if unsafe position == rowCount { guard try refill(cursor) else { break } }
+        if unsafe position == rowCount { guard try refill() else { break } }
         let place = unsafe position
         unsafe position &+= 1
-        cursor.taken = unsafe position
+        cursor.current?.taken = unsafe position
         arena.reset()
         try tick()
         let key = unsafe Bytes(rows.key(place))
         let entry = unsafe Bytes(rows.value(place))
-        if let entryFilter {
+        if let entryFilter = unsafe entryFilter.uncounted {
           try entries.decode(key, entry, into: frame, arena)
           passedInARow = unsafe try entryFilter.holds(frame, &context) ? passedInARow &+ 1 : 0
           guard passedInARow > 0 else { continue }
@@ -516,7 +520,7 @@ final class IndexScanSource: TableSource {
         if isSkipping { return true }
         if plan.path.isIndexOnly {
           try entries.decode(key, entry, into: frame, arena)
-          if let filter, unsafe !(try filter.holds(frame, &context)) { continue }
+          if let filter = unsafe filter.uncounted, unsafe !(try filter.holds(frame, &context)) { continue }
           return true
         }
         try IndexEntry.rowKey(entry, key: key, table: plan.scan.table.storage, into: &rowKey)
@@ -566,13 +570,13 @@ final class IndexScanSource: TableSource {
     }
   }
 
-  private func refill(_ cursor: TransactionCursor) throws(SQLError) -> Bool {
+  private func refill() throws(SQLError) -> Bool {
     try state.stop.check()
     ahead.forgetList()
     unsafe position = 0
     unsafe rowCount = 0
     unsafe rowCount = try sqlErrors { () throws(TransactionError) in
-      try cursor.nextRows(into: rows, withKeys: true)
+      try cursor.current?.nextRows(into: rows, withKeys: true) ?? 0
     }
     return unsafe rowCount > 0
   }

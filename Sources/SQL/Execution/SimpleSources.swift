@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -119,15 +120,14 @@ final class GateSource: EvaluatingSource {
 /// Computes expressions into slots.
 final class ProjectSource: EvaluatingSource {
   private let input: RowSource
-  /// Where each value goes, and where it is if it need only be copied.
-  private let slots: [(target: FrameSlot, source: FrameSlot?)]
+  private let slots: [FrameSlot]
   private let expressions: [CompiledExpression]
 
   init(
     _ state: ExecutionState, _ input: RowSource, _ items: [(slot: FrameSlot, expression: TypedExpression)]
   ) throws(SQLError) {
     self.input = input
-    slots = items.map { ($0.slot, $0.expression.columnSlot) }
+    slots = items.map(\.slot)
     expressions = try state.compile(items.map(\.expression))
     super.init(state)
   }
@@ -138,13 +138,7 @@ final class ProjectSource: EvaluatingSource {
   override func next() throws(SQLError) -> Bool {
     guard try input.next() else { return false }
     arena.reset()
-    for (index, (target, source)) in slots.enumerated() {
-      if let source {
-        frame[target] = frame[source]
-      } else {
-        frame[target] = unsafe try expressions[index].value(frame, &context)
-      }
-    }
+    for index in slots.indices { frame[slots[index]] = unsafe try expressions.value(index, frame, &context) }
     return true
   }
   override func close() { input.close() }
@@ -256,10 +250,11 @@ final class AppendSource: EvaluatingSource {
   }
   override func next() throws(SQLError) -> Bool {
     while part < parts.count {
-      if try parts[part].input.next() {
+      if unsafe try Uncounted(parts[part].input).next() {
         arena.reset()
-        let columns = parts[part].columns
-        for index in slots.indices { frame[slots[index]] = unsafe try columns[index].value(frame, &context) }
+        for index in slots.indices {
+          frame[slots[index]] = unsafe try Uncounted(parts[part].columns[index]).value(frame, &context)
+        }
         return true
       }
       parts[part].input.close()
@@ -329,7 +324,7 @@ final class FunctionSource: EvaluatingSource {
         arena.reset()
         var hasNull = false
         for index in arguments.indices {
-          buffer[index] = unsafe try arguments[index].value(frame, &context)
+          buffer[index] = unsafe try arguments.value(index, frame, &context)
           if buffer[index].isNull { hasNull = true }
         }
         if hasNull, function.isStrict {
@@ -363,21 +358,10 @@ final class FunctionSource: EvaluatingSource {
 
   private func advance() throws(SQLError) -> Bool {
     var any = false
-    for (index, entry) in calls.enumerated() {
-      var got = false
-      if pending[index] {
-        switch entry.call {
-        case .set:
-          got = try unsafe iterators[index]?.next(output.base, &context) ?? false
-          if got { for (column, slot) in entry.slots.enumerated() { frame[slot] = output[column] } }
-          if !got { pending[index] = false }
-        case .scalar(let expression):
-          frame[entry.slots[0]] = unsafe try expression.value(frame, &context)
-          pending[index] = false
-          got = true
-        }
-      }
-      if got { any = true } else { frame.setNull(entry.slots) }
+    for index in calls.indices {
+      let got = pending[index] ? try advance(index) : false
+      for column in calls[index].slots.indices { frame[calls[index].slots[column]] = got ? output[column] : .sqlNull }
+      any = any || got
     }
     if any, let ordinality {
       ordinal += 1
@@ -385,6 +369,17 @@ final class FunctionSource: EvaluatingSource {
     }
     return any
   }
+
+  /// Puts the next row of one call into `output`.
+  @inline(__always)
+  private func advance(_ index: Int) throws(SQLError) -> Bool {
+    if unsafe try iterators[index]?.next(output.base, &context) == true { return true }
+    pending[index] = false
+    guard case .scalar(let expression) = calls[index].call else { return false }
+    output[0] = unsafe try expression.value(frame, &context)
+    return true
+  }
+
   override func close() {
     iterators = []
     input?.close()
@@ -426,10 +421,10 @@ final class MaterializeSource: RowSource {
     (generation, settings) = unsafe (state.generation, state.services.settingsGeneration)
   }
   override func next() throws(SQLError) -> Bool {
-    guard let reader, let rows else { return false }
+    guard let count = rows?.count else { return false }
     try tick()
-    if row < rows.count {
-      try reader.load(row, frame, slots)
+    if row < count {
+      unsafe try reader.uncounted?.use { (reader) throws(SQLError) in try reader.load(row, frame, slots) }
     } else {
       guard !isComplete else { return false }
       guard try input.next() else {
@@ -438,7 +433,7 @@ final class MaterializeSource: RowSource {
         if isSteady, settings == state.services.settingsGeneration { state.steady.add(self) }
         return false
       }
-      try rows.append(frame, slots)
+      try rows?.append(frame, slots)
     }
     row += 1
     return true

@@ -2,7 +2,7 @@ internal import Syntax
 internal import Values
 
 /// The keys of a sort: each is a saved slot, or computed and kept in front of them.
-struct SortLayout {
+final class SortLayout {
   let expressions: [CompiledExpression]
   let orders: [KeyOrder]
   /// The column of the kept row that holds each key.
@@ -14,9 +14,8 @@ struct SortLayout {
   init(_ keys: [SortKey], _ state: ExecutionState, saved: [FrameSlot]) throws(SQLError) {
     expressions = try state.compile(keys.map(\.expression))
     orders = keys.map { KeyOrder($0) }
-    computed = keys.indices.filter { keys[$0].expression.columnSlot.map { !saved.contains($0) } ?? true }
-    computedCount = computed.count
-    let computed = self.computed
+    let computed = keys.indices.filter { keys[$0].expression.columnSlot.map { !saved.contains($0) } ?? true }
+    (self.computed, computedCount) = (computed, computed.count)
     columns = keys.indices.map { index in
       computed.firstIndex(of: index) ?? computed.count + saved.firstIndex(of: keys[index].expression.columnSlot!)!
     }
@@ -33,7 +32,7 @@ struct SortLayout {
     }
     let row = store.addRow()
     for (column, key) in computed.enumerated() {
-      store.set(row, column, try expressions[key].value(frame, &context))
+      store.set(row, column, unsafe try expressions.value(key, frame, &context))
     }
     for (column, slot) in saved.enumerated() { store.set(row, computedCount + column, frame[slot]) }
   }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -99,7 +100,11 @@ final class SteadyValue: @unchecked Sendable {
   }
 
   private func value(_ context: inout EvaluationContext) throws(SQLError) -> Value {
-    let state = try ExecutionState.of(context)
+    unsafe try Uncounted(ExecutionState.of(context)).use { (state) throws(SQLError) in try value(in: state, &context) }
+  }
+
+  @inline(__always)
+  private func value(in state: ExecutionState, _ context: inout EvaluationContext) throws(SQLError) -> Value {
     let number = round?.number ?? 0
     if unsafe generation != state.generation || number != roundNumber || settings != state.services.settingsGeneration {
       generation = -1

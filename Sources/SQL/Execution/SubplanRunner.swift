@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -7,7 +8,7 @@ internal import Values
 /// runs again whenever it is asked, unless it can be a HashedExistence, or a MemoizeSource has its rows.
 final class SubplanRunner {
   private let planned: PlannedSubquery
-  private unowned let state: ExecutionState
+  private var state: ExecutionState { evaluator.state }
   private var source: RowSource?
   private var columns: [CompiledExpression] = []
   private let evaluator: EvaluatingSource
@@ -23,12 +24,13 @@ final class SubplanRunner {
   /// Of a correlated IN, ANY or ALL that was read to its end: for which values around, and how many more rows are compared one by
   /// one. Before that, the rows behind a match might fail, or never end.
   private var repeated: (outer: [Datum], settings: UInt64, rowsLeft: Int)?
+  private let probe: ValueBuffer
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
 
   init(_ planned: PlannedSubquery, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
-    self.state = state
+    probe = ValueBuffer(planned.columns.count)
     hashed = try planned.keys.map { (keys) throws(SQLError) in try HashedExistence(keys) }
     let nested = state.nestedBase()
     self.nested = nested
@@ -110,7 +112,7 @@ final class SubplanRunner {
   }
 
   private func scalar(_ context: inout EvaluationContext) throws(SQLError) -> Value {
-    if planned.isConstant { return try row(&context)[0] }
+    if planned.isConstant { return if let known = constant?[0] { known } else { try row(&context)[0] } }
     var value = Value.null
     try readRow(into: context.arena) { if $0 == 0 { value = $1 } }
     return value
@@ -132,7 +134,7 @@ final class SubplanRunner {
     if try source.next() {
       evaluator.arena.reset()
       for index in columns.indices {
-        take(index, unsafe try columns[index].value(state.frame, &evaluator.context).copied(into: arena))
+        take(index, unsafe try Uncounted(columns[index]).value(state.frame, &evaluator.context).copied(into: arena))
       }
       if try source.next() {
         throw SQLError(.cardinalityViolation, "more than one row returned by a subquery used as an expression")
@@ -149,7 +151,7 @@ final class SubplanRunner {
     let arena = planned.isConstant ? resultArena : context.arena
     while try source.next() {
       evaluator.arena.reset()
-      unsafe values.append(try columns[0].value(state.frame, &evaluator.context).copied(into: arena))
+      unsafe values.append(try Uncounted(columns[0]).value(state.frame, &evaluator.context).copied(into: arena))
     }
     leave(source)
     let result = try Self.array(of: values, planned.columns[0].type, planned.bound.type, arena)
@@ -191,7 +193,6 @@ final class SubplanRunner {
     }
     return try compareKept(comparisons, all: all, arguments, &context)
   }
-  private lazy var probe = ValueBuffer(planned.columns.count)
 
   private var outerValues: [Datum] { planned.bound.outer.map { Datum(state.frame[$0]) } }
 
@@ -226,7 +227,7 @@ final class SubplanRunner {
       evaluator.arena.reset()
       var isNull = false
       for index in columns.indices {
-        values[index] = unsafe try columns[index].value(state.frame, &evaluator.context)
+        values[index] = unsafe try Uncounted(columns[index]).value(state.frame, &evaluator.context)
         if values[index].isNull { isNull = true }
       }
       if extremes != nil {

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -17,7 +18,6 @@ final class TopNSource: EvaluatingSource {
   private var isFilled = false
   private var runs: SpilledRuns?
   private var report: String?
-  private let firstKey: (expression: CompiledExpression, order: KeyOrder)
 
   init(
     _ state: ExecutionState, _ input: RowSource, _ keys: [SortKey], _ saved: [FrameSlot], count: TypedExpression,
@@ -29,7 +29,6 @@ final class TopNSource: EvaluatingSource {
     self.count = try CompiledExpression(count)
     self.offset = try offset.map { (e) throws(SQLError) in try CompiledExpression(e) }
     store = RowStore(width: layout.computedCount + saved.count, limitBytes: state.services.workMemoryBytes)
-    firstKey = (layout.expressions[0], layout.orders[0])
     super.init(state)
   }
 
@@ -49,8 +48,14 @@ final class TopNSource: EvaluatingSource {
 
   /// Whether kept row `a` comes after `b`.
   private func isAfter(_ a: Int32, _ b: Int32) -> Bool {
-    let result = layout.compare(store, Int(a), Int(b))
+    let result = unsafe Uncounted(store).use { layout.compare($0, Int(a), Int(b)) }
     return result == 0 ? sequence[Int(a)] > sequence[Int(b)] : result > 0
+  }
+
+  private func keepRow() throws(SQLError) {
+    unsafe try Uncounted(store).use { (store) throws(SQLError) in
+      unsafe try layout.append(store, frame, saved, &context)
+    }
   }
 
   private func fill() throws(SQLError) {
@@ -61,7 +66,7 @@ final class TopNSource: EvaluatingSource {
       arrived += 1
       try tick()
       if heap.count < wanted {
-        unsafe try layout.append(store, frame, saved, &context)
+        try keepRow()
         sequence.append(arrived)
         heap.append(Int32(store.count - 1))
         siftUp(heap.count - 1)
@@ -73,8 +78,8 @@ final class TopNSource: EvaluatingSource {
       }
       let top = Int(heap[0])
       // Nearly every row is refused by its first key.
-      let value = unsafe try firstKey.expression.value(frame, &context)
-      let first = firstKey.order.compare(value, store.value(top, layout.columns[0]))
+      let value = unsafe try layout.expressions.value(0, frame, &context)
+      let first = layout.orders[0].compare(value, store.value(top, layout.columns[0]))
       guard try first == 0 ? isBefore(byLaterKeys: top) : first < 0 else { continue }
       try replaceTop(arrived)
     }
@@ -88,7 +93,7 @@ final class TopNSource: EvaluatingSource {
   /// Whether the frame's row comes before a kept one that has the same first key.
   private func isBefore(byLaterKeys row: Int) throws(SQLError) -> Bool {
     for index in 1..<layout.orders.count {
-      let value = unsafe try layout.expressions[index].value(frame, &context)
+      let value = unsafe try layout.expressions.value(index, frame, &context)
       let result = layout.orders[index].compare(value, store.value(row, layout.columns[index]))
       if result != 0 { return result < 0 }
     }
@@ -111,7 +116,7 @@ final class TopNSource: EvaluatingSource {
 
   /// Puts the frame's row in the place of the heap's top if it comes before it.
   private func replaceTop(_ arrived: Int) throws(SQLError) {
-    unsafe try layout.append(store, frame, saved, &context)
+    try keepRow()
     sequence.append(arrived)
     let row = Int32(store.count - 1)
     guard isAfter(heap[0], row) else {
@@ -122,7 +127,7 @@ final class TopNSource: EvaluatingSource {
     heap[0] = row
     siftDown(0)
     // Rows that left the heap stay in the store until they are many.
-    let isFull = store.isCheckDue && store.isOverLimit
+    let isFull = unsafe Uncounted(store).use { $0.isCheckDue && $0.isOverLimit }
     if isFull, store.count < 2 * wanted { return try spill() }
     if isFull || store.count > 4 * wanted + 1024 { compact() }
   }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -43,6 +44,8 @@ final class WindowSource: EvaluatingSource {
   private let partition: KeyRun
   private let order: KeyRun
   private let calls: [Call]
+  /// What a kept row begins with.
+  private let callColumns: [CompiledExpression]
   private let startOffset: CompiledExpression?
   private let endOffset: CompiledExpression?
   /// RANGE with an offset: key, begin and end of a row's frame, in three columns from `rangeColumn` on.
@@ -88,6 +91,7 @@ final class WindowSource: EvaluatingSource {
       calls.append(call)
     }
     self.calls = calls
+    callColumns = calls.flatMap { $0.arguments + ($0.filter.map { [$0] } ?? []) }
     rangeColumn = column
     if window.frame.key != nil { column += 3 }
     firstSaved = column
@@ -167,16 +171,9 @@ final class WindowSource: EvaluatingSource {
       groupStarts.append(start)
     }
     try store.addRow()
-    for call in calls {
-      for (index, argument) in call.arguments.enumerated() {
-        unsafe store.set(call.firstColumn + index, try argument.value(frame, &context))
-      }
-      if let filter = call.filter {
-        unsafe store.set(call.firstColumn + call.arguments.count, try filter.value(frame, &context))
-      }
-    }
-    for (index, expression) in range.enumerated() {
-      unsafe store.set(rangeColumn + index, try expression?.value(frame, &context) ?? .null)
+    for column in callColumns.indices { unsafe store.set(column, try callColumns.value(column, frame, &context)) }
+    for index in range.indices {
+      unsafe store.set(rangeColumn + index, try range[index].uncounted?.value(frame, &context) ?? .null)
     }
     for (index, slot) in saved.enumerated() { store.set(firstSaved + index, frame[slot]) }
     try tick()
@@ -331,12 +328,14 @@ final class WindowSource: EvaluatingSource {
       peers = row..<start(ofGroup: group + 1)
     }
     var offset = 0
-    for (number, call) in calls.enumerated() {
-      switch call.kind {
-      case .aggregate(let function):
-        frame[call.slot] = try aggregate(function, call, number, offset)
-        offset += call.stateBytes
-      case .ranking(let function): frame[call.slot] = try ranking(function, call)
+    for number in calls.indices {
+      unsafe try Uncounted(calls[number]).use { (call) throws(SQLError) in
+        switch call.kind {
+        case .aggregate(let function):
+          frame[call.slot] = try aggregate(function, call, number, offset)
+          offset += call.stateBytes
+        case .ranking(let function): frame[call.slot] = try ranking(function, call)
+        }
       }
     }
     let columns = try store.columns(row, from: firstSaved, count: saved.count)

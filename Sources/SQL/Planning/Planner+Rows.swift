@@ -52,9 +52,10 @@ extension Planner {
       order: keys)
   }
 
+  /// - Parameter taken: how many of its rows are expected to be read.
   func limit(
     _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, _ ties: [SortKey]?,
-    needed: SlotSet
+    needed: SlotSet, taken: Double? = nil
   ) -> PlanNode {
     let (count, offset) = (count.map { folded(withValues($0)) }, offset.map { folded(withValues($0)) })
     var expected: Double?
@@ -72,7 +73,9 @@ extension Planner {
     {
       enough = FirstRows(groups: [], count: Int(expected))
     }
-    var child = plan(telling(input, enough, filters: []), needed: inner, limit: expected)
+    var read = expected
+    if count == nil, let taken, case .int(let skip)? = offset?.constantValue { read = taken + Double(max(skip, 0)) }
+    var child = plan(telling(input, enough, filters: []), needed: inner, limit: read)
     // Of a sort only the first rows are wanted. One that goes group by group may have them before it has read all.
     if ties == nil, let count, case .sort(let below, let keys, let saved, let presorted) = child.kind,
       case let rows = max(below.rows, 2), Self.suitsHeap(expected ?? 0, of: rows),
@@ -84,7 +87,7 @@ extension Planner {
         startup: cost, cost: cost, order: keys)
     }
     if let page = page(input, count, offset, needed: inner, limit: expected), ties == nil,
-      page.cost < child.startup + (child.cost - child.startup) * min(1, (expected ?? 1) / max(child.rows, 1))
+      page.cost < child.cost(of: expected ?? 1)
     {
       return page
     }
@@ -405,7 +408,7 @@ extension Planner {
         MembersPlan.Part(plan: plan(rows, needed: saved, filters: filters, wanted: wanted, limit: limit)))
     }
     guard let node = merged(members, wanted, saved: saved, follows: false),
-      node.startup + (node.cost - node.startup) * min(1, limit / max(node.rows, 1)) < plain.cost
+      node.cost(of: limit) < plain.cost
     else { return nil }
     return node
   }

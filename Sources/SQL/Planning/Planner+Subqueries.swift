@@ -107,7 +107,7 @@ extension Planner {
     guard keys.count == pulled.count, !keys.isEmpty else { return nil }
     let whole = plan(inner, needed: slots(keys.map(\.build)))
     let cost = whole.cost + whole.rows * Cost.hashBuild
-    let each = max(single.startup + (single.cost - single.startup) / max(single.rows, 1), Cost.point)
+    let each = max(single.cost(of: 1), Cost.point)
     // A few rows are never worth more than their own keys: a serializable transaction meets all who write what it has read.
     return PlannedSubquery.Keys(
       plan: whole, keys: keys, questions: Int(min(max(cost / each / 4, single.hasBounds ? 100 : 2), 1e15)))

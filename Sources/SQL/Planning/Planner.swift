@@ -370,8 +370,10 @@ final class Planner {
       return distinct(input, keys, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .sort(let input, let keys): return sort(input, keys, needed: needed, filters: filters, limit: limit)
     case .limit(let input, let count, let offset, let ties):
+      let order: [SortKey] = if case .sort(_, let keys) = input { keys } else { [] }
+      let taken = filters.isEmpty && Planner.satisfies(order, wanted) ? limit : nil
       let first = withLongColumns(of: node, needed: needed.union(slots(filters))) {
-        self.limit(input, count, offset, ties, needed: $0)
+        self.limit(input, count, offset, ties, needed: $0, taken: taken)
       }
       return filtered(first, of: node, by: filters, needed: needed)
     case .lock(let lock): return self.lock(lock, needed: needed, filters: filters, wanted: wanted, limit: limit)

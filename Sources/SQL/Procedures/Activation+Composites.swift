@@ -19,7 +19,7 @@ extension Activation {
   }
 
   private func fieldTypes(of type: SQLType) throws(SQLError) -> [SQLType] {
-    let epoch = session.routineEpoch.number
+    let epoch = epochNumber
     if let lastFields, lastFields.epoch == epoch, lastFields.of == type.id { return lastFields.types }
     let types = try attributes(of: type).map(\.type)
     lastFields = (epoch, type.id, types)

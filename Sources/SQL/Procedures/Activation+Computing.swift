@@ -15,7 +15,7 @@ extension Activation {
       case .step(let step):
         flow = try runAlone(step)
         // A function that it called may have changed what names mean.
-        isCurrent = made.epoch == session.routineEpoch.number
+        isCurrent = made.epoch == epochNumber
       }
       guard case .on = flow else { return flow }
     }
@@ -30,16 +30,19 @@ extension Activation {
     return .on
   }
 
-  private func made(_ computing: Computing) -> Computing.Made {
-    let epoch = session.routineEpoch.number
-    for made in computing.made where made.epoch == epoch && areSame(computing.records, made.shapes) { return made }
+  private func made(_ computing: Computing) -> (epoch: Int, parts: [Computing.Part]) {
+    let epoch = epochNumber
+    for index in computing.made.indices
+    where computing.made[index].epoch == epoch && areSame(computing.records, computing.made[index].shapes) {
+      return (epoch, computing.made[index].parts)
+    }
     var maker = ComputationMaker(self)
     let parts = maker.parts(computing.steps)
     let shapes = computing.records.map { $0 < self.shapes.count ? self.shapes[$0] : nil }
     let made = Computing.Made(epoch: epoch, shapes: shapes, parts: parts)
     if computing.made.count >= 8 { computing.made.removeFirst() }
     computing.made.append(made)
-    return made
+    return (epoch, parts)
   }
 
   /// The program that all of a loop's steps are while its records keep their columns, if it changes nothing but variables.
@@ -216,8 +219,25 @@ private struct ComputationMaker {
       try compiler.store(value, in: slot)
       end(.returned)
     case .giveRecord(let record) where activation.program.trigger != nil: end(.record(record))
+    case .check(let condition, let message): try check(condition, message)
+    case .raise(let raise):
+      guard let format = raise.plainNotice else { return end(.step(step)) }
+      let arguments = try raise.arguments.map { try scalar($0) }
+      try compiler.perform(
+        TypedExpression(
+          .call(Activation.telling(raise.raise.level, format, arguments.map(\.type.id)), arguments), .void))
     default: end(.step(step))
     }
+  }
+
+  private mutating func check(_ piece: Piece, _ message: Piece?) throws {
+    let unchecked = try compiler.unless(TypedExpression(.call(Activation.checkingAsserts, []), .bool))
+    let failed = try compiler.unless(condition(piece))
+    let held = compiler.jump()
+    compiler.land(failed)
+    let text = try message.map { try scalar($0) } ?? .constant(.null, .text)
+    try compiler.perform(TypedExpression(.call(Activation.failingAssertion(text.type.id), [text]), .void))
+    compiler.land(unchecked + [held])
   }
 
   private mutating func choose(
@@ -228,8 +248,7 @@ private struct ComputationMaker {
     let number = steps.count
     var moved: (field: Int, to: Int)?
     if let operand {
-      let value = try value(operand.value, nil)
-      guard !value.type.id.isRecord else { throw NotComputed() }
+      let value = try scalar(operand.value)
       try compiler.store(value, in: operand.slot)
       moved = (try activation.setShape(operand.record, ["value"], [value.type]).base, operand.slot)
     }
@@ -368,6 +387,13 @@ private struct ComputationMaker {
   // MARK: Expressions
 
   private mutating func condition(_ piece: Piece) throws -> TypedExpression { try value(piece, .bool) }
+
+  /// The value of a piece of any type but a row's.
+  private mutating func scalar(_ piece: Piece) throws -> TypedExpression {
+    let value = try value(piece, nil)
+    guard !value.type.id.isRecord else { throw NotComputed() }
+    return value
+  }
 
   /// The value of a piece, which needs no conversion to `type`.
   private mutating func value(_ piece: Piece, _ type: SQLType?) throws -> TypedExpression {

@@ -16,10 +16,12 @@ extension Activation {
   }
 
   private func kept(_ piece: Piece) throws(SQLError) -> PiecePlan {
-    let epoch = session.routineEpoch.number
+    let epoch = epochNumber
     let plan: PiecePlan
-    if let known = piece.plans.first(where: { $0.epoch == epoch && areSame(piece.records, $0.shapes) }) {
-      plan = known
+    if let known = piece.plans.indices.first(where: {
+      piece.plans[$0].epoch == epoch && areSame(piece.records, piece.plans[$0].shapes)
+    }) {
+      plan = piece.plans[known]
     } else {
       do throws(SQLError) { plan = try make(piece, epoch) } catch { throw explained(error, piece) }
       if piece.plans.count >= 8 { piece.plans.removeFirst() }
@@ -36,9 +38,10 @@ extension Activation {
 
   /// Whether the records look as they did when something was planned.
   func areSame(_ records: [Int], _ known: [RecordShape?]) -> Bool {
-    for (index, record) in records.enumerated() {
-      let shape = record < shapes.count ? shapes[record] : nil
-      if known[index] !== shape { return false }
+    for index in records.indices {
+      guard records[index] < shapes.count ? known[index] === shapes[records[index]] : known[index] == nil else {
+        return false
+      }
     }
     return true
   }

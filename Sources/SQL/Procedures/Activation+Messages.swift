@@ -1,7 +1,8 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
-/// RAISE and GET DIAGNOSTICS.
+/// RAISE, ASSERT and GET DIAGNOSTICS.
 extension Activation {
   func raise(_ step: Step.RaiseStep) throws(SQLError) {
     let raise = step.raise
@@ -17,8 +18,11 @@ extension Activation {
       for argument in step.arguments { _ = try value(argument) }
       return
     }
-    var message = try raise.format.map { (format) throws(SQLError) in try filled(format, step.arguments) }
-    var state = SQLState(rawValue: raise.level == .exception ? "P0001" : raise.level == .warning ? "01000" : "00000")
+    var message = try raise.format.map { (format) throws(SQLError) in
+      try Self.filled(format, count: step.arguments.count) { (place) throws(SQLError) in try text(step.arguments[place])
+      }
+    }
+    var state = raise.level.state
     switch raise.condition {
     case .named(let name)?:
       state = SQLState(rawValue: ConditionNames.states[name]?.first ?? "P0001")
@@ -60,8 +64,40 @@ extension Activation {
     session.tell(raise.level, error)
   }
 
+  /// A RAISE of no more than a format, as a function of its arguments.
+  static func telling(_ level: Syntax.Raise.Level, _ format: String, _ types: [TypeID]) -> ScalarFunction {
+    ScalarFunction("raise", types, returns: .void, .volatile, strict: false) { (a, c) throws(SQLError) in
+      unsafe try ExecutionState.of(c).uncountedSession.use { (session) throws(SQLError) in
+        guard session.severity(of: level) != nil else { return }
+        let message = try filled(format, count: a.count) { (place) throws(SQLError) in
+          a[place].isNull ? nil : try TypeCodec.string(a[place], types[place], c.format)
+        }
+        session.tell(level, SQLError(level.state, message))
+      }
+      return .null
+    }
+  }
+
+  static let checkingAsserts = ScalarFunction("check_asserts", [], returns: .bool, .volatile) {
+    (_, c) throws(SQLError) in
+    unsafe try ExecutionState.of(c).uncountedSession.use { Value($0.settings.frequent.checksAsserts) }
+  }
+
+  /// An ASSERT that does not hold, as a function of its message.
+  static func failingAssertion(_ type: TypeID) -> ScalarFunction {
+    ScalarFunction("assert", [type], returns: .void, .volatile, strict: false) { (a, c) throws(SQLError) in
+      throw failedAssertion(a[0].isNull ? nil : try TypeCodec.string(a[0], type, c.format))
+    }
+  }
+
+  static func failedAssertion(_ message: String?) -> SQLError {
+    SQLError(.assertFailure, message ?? "assertion failed")
+  }
+
   /// The format with its `%` replaced.
-  private func filled(_ format: String, _ arguments: [Piece]) throws(SQLError) -> String {
+  private static func filled(_ format: String, count: Int, _ text: (Int) throws(SQLError) -> String?) throws(SQLError)
+    -> String
+  {
     guard format.utf8.contains(UInt8(ascii: "%")) else { return format }
     var bytes: [UInt8] = []
     var next = 0
@@ -79,8 +115,8 @@ extension Activation {
         place += 1
         continue
       }
-      guard next < arguments.count else { break }
-      bytes += Array((try text(arguments[next]) ?? "<NULL>").utf8)
+      guard next < count else { break }
+      bytes += Array((try text(next) ?? "<NULL>").utf8)
       next += 1
     }
     return String(decoding: bytes, as: UTF8.self)
@@ -115,5 +151,19 @@ extension Activation {
       }
       try assign(target, Value(evaluator.arena.copy(text)), .text)
     }
+  }
+}
+
+extension Syntax.Raise.Level {
+  /// Where RAISE names none.
+  fileprivate var state: SQLState {
+    SQLState(rawValue: self == .exception ? "P0001" : self == .warning ? "01000" : "00000")
+  }
+}
+
+extension Step.RaiseStep {
+  /// Its format, if it has no more than that and the steps go on behind it.
+  var plainNotice: String? {
+    raise.level != .exception && raise.condition == nil && options.isEmpty ? raise.format : nil
   }
 }

@@ -164,7 +164,7 @@ extension Activation {
     // The epoch goes by the catalog that was looked at last.
     _ = try session.catalog()
     let now = CallStep.Circumstances(
-      epoch: session.routineEpoch.number, settings: session.settings.meaning, types: types)
+      epoch: epochNumber, settings: session.settings.meaning, types: types)
     if let last = step.last, last.circumstances == now { return last.bound }
     let binder = try session.makeBinder()
     let given = try zip(step.call.arguments, types).map { (written, type) throws(SQLError) -> TypedExpression in

@@ -72,7 +72,7 @@ extension Activation {
     case .raise(let raise): try self.raise(raise)
     case .check(let condition, let message):
       guard session.settings.frequent.checksAsserts, !(try holds(condition)) else { break }
-      throw SQLError(.assertFailure, try message.flatMap { (m) throws(SQLError) in try text(m) } ?? "assertion failed")
+      throw Self.failedAssertion(try message.flatMap { (m) throws(SQLError) in try text(m) })
     case .sql(let piece, let into): try sql(piece, into)
     case .call(let call): try self.call(call)
     case .perform(let piece): try perform(piece)
@@ -180,7 +180,7 @@ extension Activation {
   ///
   /// - Parameter computation: what the steps are, where that is known.
   private func round(_ label: String?, _ steps: Steps, as computation: Computation? = nil) throws(SQLError) -> Flow? {
-    try session.checkInterrupt()
+    unsafe try Uncounted(session).checkInterrupt()
     let flow: Flow
     if let computation {
       flow = try run(computation)
@@ -248,13 +248,17 @@ extension Activation {
     defer { setFound(count > 0) }
     // Steps that only compute leave records their columns, and names their meanings.
     var (computation, shape): (Computation?, RecordShape?) = (nil, nil)
+    // A variable of a composite type whose fields the columns are.
+    var rowSlot: Int?
     let settings = session.settings.generation
     while let row = try rows.row((cursor?.position ?? count) + 1) {
       count += 1
       cursor?.position += 1
-      if settings != session.settings.generation { (computation, shape) = (nil, nil) }
+      if settings != session.settings.generation { (computation, shape, rowSlot) = (nil, nil, nil) }
       if let shape {
         store(row.arguments[0..<types.count], in: shape)
+      } else if let rowSlot {
+        store(rowSlot, try TypeCodec.makeRecord(row.arguments[0..<types.count], types, evaluator.arena))
       } else {
         unsafe try assignRow(targets, UnsafeBufferPointer(start: row.pointer, count: types.count), names, types)
       }
@@ -265,6 +269,10 @@ extension Activation {
           shapes[record]?.types == types
         {
           shape = shapes[record]
+        } else if targets.count == 1, let (slot, variable) = targets[0].scalar, variable.type.id.isComposite,
+          try isRow(types, of: variable.type)
+        {
+          rowSlot = slot
         }
       }
       if let flow = try round(label, steps, as: computation) { return flow }

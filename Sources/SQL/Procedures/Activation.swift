@@ -13,6 +13,8 @@ final class Activation {
   private unowned(unsafe) let owningSession: SQLSession
   var program: Program { unsafe owningProgram }
   var session: SQLSession { unsafe owningSession }
+  /// `RoutineEpoch.number`.
+  var epochNumber: Int { unsafe Uncounted(session).use { $0.epochNumber } }
   @safe @exclusivity(unchecked) private(set) var values: ValueBuffer
   let memory: VariableMemory
   /// What each record looks like now; nil until it is assigned.

@@ -279,14 +279,21 @@ final class RoutineEpoch {
   /// The functions that the user may call, by their identity.
   @safe @exclusivity(unchecked) private var callable: [ObjectIdentifier: Callable] = [:]
   private var polymorphic: [RoutineState.Key: Callable] = [:]
+  /// What was found there last: types take longer to hash than most calls do.
+  private var last: (routine: ObjectIdentifier, types: [SQLType], callable: Callable?)?
 
   /// - Parameter types: of a polymorphic function's arguments.
   subscript(_ routine: Routine, _ types: [SQLType]) -> Callable? {
     get {
       let id = ObjectIdentifier(routine)
-      return types.isEmpty ? callable[id] : polymorphic[RoutineState.Key(routine: id, types: types)]
+      if types.isEmpty { return callable[id] }
+      if last?.routine != id || last?.types != types {
+        last = (id, types, polymorphic[RoutineState.Key(routine: id, types: types)])
+      }
+      return last?.callable
     }
     set {
+      last = nil
       let id = ObjectIdentifier(routine)
       if types.isEmpty {
         callable[id] = newValue

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Synchronization
 internal import Syntax
 internal import Values
@@ -306,14 +307,17 @@ enum RoutineEntry {
         scalar(routine, name, types, variadic, known: actual.isEmpty ? [.unknown] : actual)
       }
     }
+    let given = parameters(known, types.count, variadic)
     // A specialised function keeps its polymorphic result: the resolver knows what that stands for.
     return ScalarFunction(
       name, types, variadic: variadic, returns: descriptor.result.id, descriptor.volatility,
       strict: descriptor.isStrict, specialise: specialise, routine: descriptor.id.rawValue
     ) { (arguments, context) throws(SQLError) in
-      let services = try ExecutionState.of(context).services
-      return try gathered(arguments, types.count, variadic, known ?? [], context.arena) { (all) throws(SQLError) in
-        try services.call(routine, parameters(known, types.count, variadic), all, into: context.arena)
+      unsafe try ExecutionState.of(context).uncountedSession.use { (session) throws(SQLError) in
+        if variadic == nil { return try session.call(routine, given, arguments, into: context.arena) }
+        return try gathered(arguments, types.count, variadic, known ?? [], context.arena) { (all) throws(SQLError) in
+          try session.call(routine, given, all, into: context.arena)
+        }
       }
     }
   }

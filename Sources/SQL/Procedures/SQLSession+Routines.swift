@@ -79,14 +79,18 @@ extension SQLSession {
 
   /// What names mean now.
   var routineEpoch: RoutineEpoch {
-    if let current = routines.current, current.settings == settings.generation, isSeen(current.epoch.catalog) {
-      return current.epoch
-    }
-    return refreshEpoch()
+    (isEpochCurrent ? routines.current?.epoch : nil) ?? refreshEpoch()
   }
-  private func isSeen(_ catalog: CatalogSnapshot) -> Bool {
-    guard let shared = pastCatalog ?? localCatalog ?? catalogAtSnapshot?.catalog else { return false }
-    return catalog === (hasTemporary ? seen(shared) : shared)
+  /// Its number, for which nothing is counted.
+  var epochNumber: Int { (isEpochCurrent ? routines.current?.epoch.number : nil) ?? refreshEpoch().number }
+
+  private var isEpochCurrent: Bool {
+    guard routines.current?.settings == settings.generation,
+      let shared = unsafe pastCatalog.uncounted ?? localCatalog.uncounted ?? (catalogAtSnapshot?.catalog).uncounted
+    else { return false }
+    return unsafe shared.use {
+      hasTemporary ? seen($0) === routines.current?.epoch.catalog : $0 === routines.current?.epoch.catalog
+    }
   }
 
   @discardableResult

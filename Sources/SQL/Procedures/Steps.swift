@@ -1,8 +1,9 @@
 internal import Syntax
 internal import Values
 
-// Steps one after the other. What only computes (assignments, IF, CASE, plain blocks, loops over neither rows nor arrays) is made into
-// one program of instructions when it is first reached: see `ComputationCompiler`. The rest is run step by step.
+// Steps one after the other. What only computes (assignments, IF, CASE, ASSERT, plain notices and blocks, loops over neither rows
+// nor arrays) is made into one program of instructions when it is first reached: see `ComputationCompiler`.
+// The rest is run step by step.
 
 final class Steps {
   enum Part {
@@ -53,7 +54,8 @@ extension Step {
   /// Whether a program may do it, as far as its form tells. One that ends the steps is left to whoever runs the program.
   fileprivate var mayCompute: Bool {
     switch kind {
-    case .nothing, .leave: true
+    case .nothing, .leave, .check: true
+    case .raise(let raise) where raise.plainNotice != nil: true
     case .block(let block):
       block.label == nil && block.handlers.isEmpty && block.initial.mayCompute && block.steps.mayCompute
     case .declare(let variable, _): variable.isPlain
@@ -72,6 +74,8 @@ extension Step {
     func add(_ pieces: Piece?...) { for piece in pieces { records.formUnion(piece?.records ?? []) } }
     switch kind {
     case .declare(_, let piece), .leave(_, _, let piece), .give(let piece): add(piece)
+    case .check(let condition, let message): add(condition, message)
+    case .raise(let raise) where raise.plainNotice != nil: for argument in raise.arguments { add(argument) }
     case .assign(let target, let piece):
       add(piece)
       if case .field(let record, _) = target.place { records.insert(record) }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -52,7 +53,7 @@ final class CursorRows {
     precondition(place >= 1)
     if place > count {
       guard try advance(to: place) else { return nil }
-      if let stream, place == count { return stream.row }
+      if place == count, let row = stream?.row { return row }
     }
     guard let kept, place > passed else {
       throw SQLError(
@@ -78,7 +79,7 @@ final class CursorRows {
         return false
       }
       count += 1
-      if let kept { unsafe try kept.add(stream.row.buffer) }
+      unsafe try kept.uncounted?.use { (kept) throws(SQLError) in unsafe try kept.add(stream.row.buffer) }
     }
     return true
   }

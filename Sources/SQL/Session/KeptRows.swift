@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -47,27 +48,35 @@ final class KeptRows {
 
   /// Adds a copy of a row.
   @unsafe func add(_ values: UnsafeBufferPointer<Value>) throws(SQLError) {
-    let row = recent.addRow()
-    // A row without columns (SELECT FROM t) is kept as one null.
-    for index in 0..<width { recent.set(row, index, index < values.count ? unsafe values[index] : .null) }
-    if recent.isOverLimit { try spill() }
+    let isOverLimit = unsafe Uncounted(recent).use { recent in
+      let row = recent.addRow()
+      // A row without columns (SELECT FROM t) is kept as one null.
+      for index in 0..<width { recent.set(row, index, index < values.count ? unsafe values[index] : .null) }
+      return recent.isOverLimit
+    }
+    if isOverLimit { try spill() }
   }
 
   /// Adds the values of some slots.
   @inline(__always)
   func append(_ frame: Frame, _ slots: [FrameSlot]) throws(SQLError) {
-    recent.append(frame, slots)
+    unsafe Uncounted(recent).use { $0.append(frame, slots) }
     if slots.isEmpty { recent.set(recent.count - 1, 0, .null) }
-    if recent.isCheckDue, recent.isOverLimit { try spill() }
+    if isSpillDue { try spill() }
   }
 
   /// Copies row `row` into `buffer`; the values are valid until the next call.
   func load(_ row: Int, into buffer: ValueBuffer) throws(SQLError) {
     precondition(buffer.count <= width)
-    if loaded.map({ row < $0.first || row - $0.first >= $0.rows.count }) ?? true { loaded = try rows(around: row) }
-    guard let (first, rows) = loaded else { return }
-    for column in 0..<buffer.count { buffer[column] = rows.value(row - first, column) }
+    if row < loaded?.first ?? 0 || row - (loaded?.first ?? 0) >= loaded?.rows.count ?? 0 {
+      loaded = try rows(around: row)
+    }
+    guard let first = loaded?.first, let values = loaded?.rows.arguments(row - first, from: 0, count: buffer.count)
+    else { return }
+    for column in 0..<buffer.count { buffer[column] = values[column] }
   }
+
+  @inline(__always) private var isSpillDue: Bool { unsafe Uncounted(recent).use { $0.isCheckDue && $0.isOverLimit } }
 
   var hasSpilled: Bool { spilled > 0 }
 
@@ -106,12 +115,12 @@ final class KeptRows {
   /// Adds a row, all of whose columns are to be filled in by `set` before anything else is done.
   @inline(__always)
   func addRow() throws(SQLError) {
-    if recent.isCheckDue, recent.isOverLimit { try spill() }
-    recent.set(recent.addRow(), 0, .null)
+    if isSpillDue { try spill() }
+    unsafe Uncounted(recent).use { $0.set($0.addRow(), 0, .null) }
   }
   /// Sets a column of the row that was added last.
   @inline(__always)
-  func set(_ column: Int, _ value: Value) { recent.set(recent.count - 1, column, value) }
+  func set(_ column: Int, _ value: Value) { unsafe Uncounted(recent).use { $0.set($0.count - 1, column, value) } }
 
   /// The file, for what EXPLAIN tells.
   var spilledBytes: UInt64 { file?.sizeBytes ?? 0 }
@@ -177,24 +186,21 @@ final class KeptReader {
   /// Column `column` of row `row`; valid until the next call for another row.
   @inline(__always)
   func value(_ row: Int, _ column: Int) throws(SQLError) -> Value {
-    let (rows, place) = try find(row)
-    return rows.value(place, column)
+    let (rows, place) = unsafe try find(row)
+    return unsafe rows.use { $0.value(place, column) }
   }
 
   /// Where row `row` is: values are valid until the next call.
   @inline(__always)
-  func find(_ row: Int) throws(SQLError) -> (rows: RowStore, place: Int) {
-    if let rows, row >= first, row - first < rows.count { return (rows, row - first) }
-    let (first, found) = try kept.rows(around: row)
-    self.first = first
-    rows = found
-    return (found, row - first)
+  private func find(_ row: Int) throws(SQLError) -> (rows: Uncounted<RowStore>, place: Int) {
+    if row < first || row - first >= rows?.count ?? 0 { (first, rows) = try kept.rows(around: row) }
+    return unsafe (rows.uncounted.unsafelyUnwrapped, row - first)
   }
 
   /// Puts row `row` back into `slots`; the values are valid until the next call.
   @inline(__always)
   func load(_ row: Int, _ frame: Frame, _ slots: [FrameSlot]) throws(SQLError) {
-    let (rows, place) = try find(row)
-    rows.load(place, frame, slots)
+    let (rows, place) = unsafe try find(row)
+    unsafe rows.use { $0.load(place, frame, slots) }
   }
 }

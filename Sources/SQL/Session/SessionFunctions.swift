@@ -6,6 +6,7 @@ internal import Values
 
 /// What functions of the session can ask the running statement for.
 extension ExecutionState {
+  @inline(__always)
   static func of(_ context: EvaluationContext) throws(SQLError) -> ExecutionState {
     guard let state = unsafe context.host as? ExecutionState else {
       throw SQLError(.featureNotSupported, "this function cannot be called here")

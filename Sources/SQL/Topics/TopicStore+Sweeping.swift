@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 internal import Storage
 internal import Synchronization
 internal import Syntax

@@ -1,3 +1,4 @@
+internal import Platform
 package import Syntax
 
 // Arrays in the variables of a function, which loops change element by element.
@@ -38,13 +39,20 @@ package struct ArrayVariable: Sendable {
   }
 
   package func put(_ value: Value, at place: ArrayPlace, _ context: inout EvaluationContext) throws(SQLError) {
-    unsafe try context.variableMemory.put(value, at: place, in: self, &context.variable(slot).pointee, context.arena)
+    unsafe try context.variableMemory.use { (memory) throws(SQLError) in
+      unsafe try memory.put(value, at: place, in: self, &context.variable(slot).pointee, context.arena)
+    }
   }
 
   package func value(at subscripts: Arguments, _ context: inout EvaluationContext) throws(SQLError) -> Value {
     let array = unsafe context.variable(slot).pointee
-    if array.isOpened { return context.variableMemory.openArray(in: slot).value(at: subscripts) }
+    if array.isOpened { return unsafe openArray(context).use { $0.value(at: subscripts) } }
     return try ArrayFunctions.element(of: array, at: subscripts)
+  }
+
+  @inline(__always)
+  private func openArray(_ context: EvaluationContext) -> Uncounted<OpenArray> {
+    unsafe context.variableMemory.use { unsafe $0.openArray(in: slot) }
   }
 
   // MARK: Expressions
@@ -92,7 +100,9 @@ package struct ArrayVariable: Sendable {
 
   private func whole(_ type: SQLType) -> TypedExpression {
     Self.call([], type) { (_, c) throws(SQLError) in
-      unsafe try c.variableMemory.close(&c.variable(slot).pointee, in: slot)
+      unsafe try c.variableMemory.use { (memory) throws(SQLError) in
+        unsafe try memory.close(&c.variable(slot).pointee, in: slot)
+      }
       return unsafe c.variable(slot).pointee
     }
   }
@@ -101,8 +111,9 @@ package struct ArrayVariable: Sendable {
     Self.call(dimension, .int4) { (a, c) throws(SQLError) in
       let array = unsafe c.variable(slot).pointee
       guard array.isOpened else { return array.isNull ? .null : try measure.of(array.bytes, a) }
-      let open = c.variableMemory.openArray(in: slot)
-      return measure.of(count: open.count, dimensions: open.dimensions.count, a) { open.dimensions[$0] }
+      return unsafe openArray(c).use { open in
+        measure.of(count: open.count, dimensions: open.dimensions.count, a) { open.dimensions[$0] }
+      }
     }
   }
 

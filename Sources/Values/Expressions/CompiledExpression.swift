@@ -17,8 +17,14 @@ package import Syntax
   private let constants: ConstantPool
   private let constantBase: UnsafePointer<Value>
   private let tables: ProgramTables
-  /// A function that is itself the element of a pointer is called through a thunk, with its arguments in memory.
-  private struct Function { let body: ScalarImplementation }
+  /// A function that is itself the element of a pointer is called through a thunk, with its arguments in memory. One that
+  /// can be copied is counted for each call.
+  private struct Function: ~Copyable {
+    let body: ScalarImplementation
+    @inline(__always) func call(_ arguments: Arguments, _ context: inout EvaluationContext) throws(SQLError) -> Value {
+      try body(arguments, &context)
+    }
+  }
   private let functions: UnsafeMutablePointer<Function>
   private let functionCount: Int
   private let frameBytes: Int
@@ -266,7 +272,7 @@ package import Syntax
         }
         do throws(SQLError) {
           try context.stop.check()
-          unsafe registers[Int(i.dst)] = try functions[Int(i.b)].body(arguments, &context)
+          unsafe registers[Int(i.dst)] = try functions[Int(i.b)].call(arguments, &context)
         } catch {
           throw placed(error, pc)
         }
@@ -400,7 +406,7 @@ package import Syntax
     case .nullif:
       let pair = list(2)
       if pair[0].isNull || pair[1].isNull { return pair[0] }
-      return try tables.functions[Int(i.b)].body(pair, &context).isTrue ? .sqlNull : pair[0]
+      return unsafe try functions[Int(i.b)].call(pair, &context).isTrue ? .sqlNull : pair[0]
     case .viaText:
       let x = get(i.a)
       if x.isNull { return .sqlNull }

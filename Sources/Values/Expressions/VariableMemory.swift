@@ -33,27 +33,24 @@ package import Syntax
   @inline(never)
   private func copied(_ value: Value, in slot: Int) -> Value {
     defer { if slot < arrays.count { arrays[slot] = (0, nil) } }
-    return value.copied(into: nextHome(slot))
+    return inNextHome(slot) { value.copied(into: $0) }
   }
 
   /// Copies the fields of a record, which have one home together: that of `slot`.
   @unsafe package func keep(_ row: Arguments, in slot: Int, as fields: UnsafeMutablePointer<Value>) {
-    let home = nextHome(slot)
-    for index in 0..<row.count { unsafe fields[index] = row[index].copied(into: home) }
+    inNextHome(slot) { home in for index in 0..<row.count { unsafe fields[index] = row[index].copied(into: home) } }
   }
 
-  /// An empty arena. What the variable has stays until the next call.
+  /// With an empty arena. What the variable has stays until the next call.
   @inline(__always)
-  private func nextHome(_ slot: Int) -> Arena {
+  private func inNextHome<R, E>(_ slot: Int, _ body: (Arena) throws(E) -> R) throws(E) -> R {
     isUsed = true
     swap(&homes[slot], &spares[slot])
-    if let home = homes[slot] {
+    if homes[slot] == nil { homes[slot] = Arena(initialBytes: 64) }
+    return unsafe try homes[slot].uncounted.unsafelyUnwrapped.use { (home) throws(E) in
       home.reset()
-      return home
+      return try body(home)
     }
-    let home = Arena(initialBytes: 64)
-    homes[slot] = home
-    return home
   }
 
   // MARK: Arrays
@@ -65,16 +62,16 @@ package import Syntax
 
   package var mayHaveOpenArrays: Bool { !arrays.isEmpty }
 
-  func openArray(in slot: Int) -> OpenArray {
-    guard let open = arrays[slot].open else { preconditionFailure("it was opened here") }
-    return open
+  func openArray(in slot: Int) -> Uncounted<OpenArray> {
+    guard let open = unsafe arrays[slot].open.uncounted else { preconditionFailure("it was opened here") }
+    return unsafe open
   }
 
   /// Before all of a variable is read, of whatever type: gives an open array its stored form.
   package func close(_ value: inout Value, in slot: Int) throws(SQLError) {
     guard slot < arrays.count else { return }
     arrays[slot].moves = 0
-    if value.isOpened, let open = arrays[slot].open { value = try open.stored(in: nextHome(slot)) }
+    if value.isOpened, let open = arrays[slot].open { value = try inNextHome(slot, open.stored) }
   }
 
   func put(
@@ -82,7 +79,7 @@ package import Syntax
   ) throws(SQLError) {
     let slot = variable.slot
     if array.isOpened {
-      if try openArray(in: slot).put(element, at: place) { return }
+      if unsafe try openArray(in: slot).use({ (open) throws(SQLError) in try open.put(element, at: place) }) { return }
       try close(&array, in: slot)
     }
     let sizeBytes = array.bytes.count
@@ -91,7 +88,7 @@ package import Syntax
       if array.bytes.count == sizeBytes || variable.storage.fixedSize != nil && array.bytes[5] == 0 { return }
     } else {
       let changed = try ArrayAssignment.putting(element, at: place, in: array, of: variable.element, arena)
-      (array, moves) = (changed.copied(into: nextHome(slot)), Self.movesToOpen / 4)
+      (array, moves) = (inNextHome(slot) { changed.copied(into: $0) }, Self.movesToOpen / 4)
     }
     guard sizeBytes >= Self.leastOpenedBytes, variable.mayOpen else { return }
     while arrays.count <= slot { arrays.append((0, nil)) }
@@ -116,8 +113,8 @@ package import Syntax
     case .behind: subscripts = nil
     case .before: return false
     }
-    guard let home = homes[slot], array.kind == .bytes, case var bytes = array.bytes,
-      bytes.count >= 16, Int(bytes[4]) == subscripts?.count ?? 1, home.isLast(bytes)
+    guard array.kind == .bytes, case var bytes = array.bytes,
+      bytes.count >= 16, Int(bytes[4]) == subscripts?.count ?? 1, homes[slot]?.isLast(bytes) == true
     else { return false }
     let (dimensions, hasNull) = (Int(bytes[4]), bytes[5] != 0)
     var (count, index) = (1, 0)
@@ -129,7 +126,7 @@ package import Syntax
         place = Int(subscripts[dimension].int) - Int(bytes.load(12 + 8 * dimension, as: Int32.self))
       }
       if dimensions == 1, place > length || place == length && (hasNull || element.isNull) {
-        return try putWithNulls(element, storage, at: place, home, slot, &array)
+        return try putWithNulls(element, storage, at: place, slot, &array)
       }
       guard !element.isNull, place >= 0, place < length || place == length && dimensions == 1 else { return false }
       (count, index) = (count * length, index * length + place)
@@ -140,7 +137,7 @@ package import Syntax
     // An array without nulls has no bitmap.
     if hasNull, !Self.hasNull(in: bytes[bitmap..<body], besides: index) { return false }
     if let size = storage.fixedSize {
-      if index == count { bytes = try longer(bytes, by: size, home, slot) }
+      if index == count { bytes = try longer(bytes, by: size, slot) }
       unsafe RowLayout.store(element, storage, at: UnsafeMutableRawPointer(mutating: bytes.start) + body + size * index)
     } else {
       let data = storage == .numeric ? packed(element) : element.bytes
@@ -148,8 +145,8 @@ package import Syntax
       guard !bytes.overlaps(data), bytes.count + 4 + data.count < 1 << 30 else { return false }
       bytes =
         index == count
-        ? try appending(data, to: bytes, of: count, home, slot)
-        : try replacing(index, by: data, in: bytes, ends: body..<body + 4 * count, home, slot)
+        ? try appending(data, to: bytes, of: count, slot)
+        : try replacing(index, by: data, in: bytes, ends: body..<body + 4 * count, slot)
     }
     let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
     if index == count { unsafe start.storeBytes(of: Int32(count + 1).littleEndian, toByteOffset: 8, as: Int32.self) }
@@ -163,7 +160,7 @@ package import Syntax
 
   /// Behind the last element of one dimension, where that leaves the array with a null: all between them are null, too.
   private func putWithNulls(
-    _ element: Value, _ storage: StorageClass, at index: Int, _ home: Arena, _ slot: Int, _ array: inout Value
+    _ element: Value, _ storage: StorageClass, at index: Int, _ slot: Int, _ array: inout Value
   ) throws(SQLError) -> Bool {
     let old = array.bytes
     let (count, size) = (Int(old.load(8, as: Int32.self)), storage.fixedSize ?? 4)
@@ -175,7 +172,7 @@ package import Syntax
     guard index - count < 1024, index < ArrayBuilder.elementLimit, old.count + more < 1 << 30,
       Int(old.load(12, as: Int32.self)) + index < Int32.max, element.kind != .bytes || !old.overlaps(element.bytes)
     else { return false }
-    let bytes = try longer(old, by: more, home, slot)
+    let bytes = try longer(old, by: more, slot)
     let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
     unsafe (start + data).copyMemory(from: start + oldData, byteCount: dataCount)
     if body > oldBody { unsafe (start + body).copyMemory(from: start + oldBody, byteCount: size * count) }
@@ -219,10 +216,10 @@ package import Syntax
 
   /// An element of any length behind `count` others, which make room for its end.
   private func appending(
-    _ element: Bytes, to array: Bytes, of count: Int, _ home: Arena, _ slot: Int
+    _ element: Bytes, to array: Bytes, of count: Int, _ slot: Int
   ) throws(SQLError) -> Bytes {
     let (data, length) = (16 + 4 * count, array.count)
-    let bytes = try longer(array, by: 4 + element.count, home, slot)
+    let bytes = try longer(array, by: 4 + element.count, slot)
     let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
     unsafe (start + data + 4).copyMemory(from: start + data, byteCount: length - data)
     unsafe (start + length + 4).copyMemory(from: element.start, byteCount: element.count)
@@ -232,13 +229,13 @@ package import Syntax
 
   /// Another element of any length: what lies behind the old one moves.
   private func replacing(
-    _ index: Int, by element: Bytes, in array: Bytes, ends: Range<Int>, _ home: Arena, _ slot: Int
+    _ index: Int, by element: Bytes, in array: Bytes, ends: Range<Int>, _ slot: Int
   ) throws(SQLError) -> Bytes {
     let (own, data) = (ends.lowerBound + 4 * index, ends.upperBound)
     let first = index == 0 ? 0 : Int(array.load(own - 4, as: UInt32.self))
     let end = Int(array.load(own, as: UInt32.self))
     let (length, more) = (array.count, element.count - (end - first))
-    let bytes = more > 0 ? try longer(array, by: more, home, slot) : array
+    let bytes = more > 0 ? try longer(array, by: more, slot) : array
     let start = unsafe UnsafeMutableRawPointer(mutating: bytes.start)
     if more != 0 {
       let rest = unsafe start + data + end
@@ -249,15 +246,14 @@ package import Syntax
       }
     }
     unsafe (start + data + first).copyMemory(from: element.start, byteCount: element.count)
-    return more < 0 ? home.shorten(bytes, to: length + more) : bytes
+    return more < 0 ? homes[slot]?.shorten(bytes, to: length + more) ?? bytes : bytes
   }
 
-  private func longer(_ bytes: Bytes, by size: Int, _ home: Arena, _ slot: Int) throws(SQLError) -> Bytes {
-    if let longer = home.lengthen(bytes, by: size) { return longer }
+  private func longer(_ bytes: Bytes, by size: Int, _ slot: Int) throws(SQLError) -> Bytes {
+    if let longer = homes[slot]?.lengthen(bytes, by: size) { return longer }
     try StatementMemory.require(2 * bytes.count)
-    let spare = nextHome(slot)
-    let copy = spare.copy(bytes, room: bytes.count + size)
-    guard let longer = spare.lengthen(copy, by: size) else { preconditionFailure("there is room for it") }
+    let longer = inNextHome(slot) { $0.lengthen($0.copy(bytes, room: bytes.count + size), by: size) }
+    guard let longer else { preconditionFailure("there is room for it") }
     return longer
   }
 

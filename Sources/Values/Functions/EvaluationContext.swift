@@ -122,9 +122,9 @@ package struct TextFormat: Sendable {
     slotCount = count
   }
 
-  var variableMemory: VariableMemory {
-    guard let variables = unsafe variables else { preconditionFailure("a function has variables") }
-    return variables
+  @inline(__always) var variableMemory: Uncounted<VariableMemory> {
+    guard let variables = unsafe variables.uncounted else { preconditionFailure("a function has variables") }
+    return unsafe variables
   }
 
   @unsafe func variable(_ slot: Int) -> UnsafeMutablePointer<Value> {
@@ -133,7 +133,7 @@ package struct TextFormat: Sendable {
   }
 
   @inline(never)
-  func kept(_ value: Value, in slot: Int) -> Value { variableMemory.kept(value, in: slot) }
+  func kept(_ value: Value, in slot: Int) -> Value { unsafe variableMemory.use { $0.kept(value, in: slot) } }
 
   /// A round of a computation's loop: nothing that the one before it made is needed any more, and it may be told to end.
   @inline(__always)

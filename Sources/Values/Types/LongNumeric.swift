@@ -1,11 +1,10 @@
 internal import Syntax
 
 // Arithmetic on long numerics where they lie: from the digits of `NumericCodec`'s large form to new ones in an arena, in one
-// pass and without a `NumericVariable`. It does what sums and amounts with many digits need; whatever is rarer is nil, and
+// pass and without a `NumericVariable`. It does what quotients and amounts with many digits need; whatever is rarer is nil, and
 // `Numeric` does it the long way.
 //
-// Results have 24 digits before the point and more, so that none of them belongs in the small form. Digits are never trusted
-// to be below 10,000: what a damaged one gives is wrong, but traps nowhere.
+// Digits are never trusted to be below 10,000: what a damaged one gives is wrong, but traps nowhere.
 
 /// A numeric of the large form that is not zero.
 @safe struct LongNumeric {
@@ -16,8 +15,6 @@ internal import Syntax
   let displayScale: Int
   let count: Int
 
-  /// The least weight of the first digit of a result.
-  private static let leastWeight = 5
   private static let headSize = 5
 
   init?(_ value: Value) {
@@ -87,7 +84,7 @@ internal import Syntax
 
   // MARK: Results
 
-  /// Writes the head before `count` digits at `start`, without the zeros around them; nil if little is left.
+  /// Writes the head before `count` digits at `start`, without the zeros around them; nil for zero.
   private static func made(
     _ start: UnsafeMutableRawPointer, count: Int, weight: Int, isNegative: Bool, displayScale: Int
   ) throws(SQLError) -> Value? {
@@ -95,13 +92,43 @@ internal import Syntax
     while first < end, unsafe start.loadUnaligned(fromByteOffset: 2 &* first, as: UInt16.self) == 0 { first &+= 1 }
     while first < end, unsafe start.loadUnaligned(fromByteOffset: 2 &* (end &- 1), as: UInt16.self) == 0 { end &-= 1 }
     let weight = weight - first
-    guard first < end, weight >= leastWeight else { return nil }
+    guard first < end else { return nil }
+    let small = Numeric.smallMagnitude(weight: weight, scale: displayScale) { index in
+      first + index < end
+        ? Int(unsafe UInt16(littleEndian: start.loadUnaligned(fromByteOffset: 2 * (first + index), as: UInt16.self)))
+        : 0
+    }
+    if let small { return Value(mantissa: isNegative ? -small : small, scale: displayScale) }
     if weight > NumericVariable.maximumWeight { throw NumericVariable.overflow() }
     let head = unsafe start + 2 * first - headSize
     unsafe head.storeBytes(of: isNegative ? 0x41 : 0x40, as: UInt8.self)
     unsafe head.storeBytes(of: Int16(truncatingIfNeeded: weight).littleEndian, toByteOffset: 1, as: Int16.self)
     unsafe head.storeBytes(of: UInt16(truncatingIfNeeded: displayScale).littleEndian, toByteOffset: 3, as: UInt16.self)
     return unsafe Value(packedNumeric: Bytes(start: head, count: headSize + 2 * (end - first)))
+  }
+
+  /// mantissa · 10^-scale; nil for zero.
+  static func value(_ mantissa: Int128, scale: Int, _ arena: Arena) -> Value? {
+    let fraction = (scale + 3) / 4
+    var power = UInt64(NumericVariable.smallPowers[fraction * 4 - scale])
+    let count = 12
+    let start = unsafe room(count, arena)
+    var (rest, first) = (mantissa.magnitude, count)
+    // Four digits at a time, since a division of two words is a call. The lowest take the zeros that fill the last digit.
+    while rest != 0 {
+      let base = UInt128(10_000_000_000_000_000 / power)
+      let quotient = rest < base ? 0 : rest / base
+      var word = UInt64(rest - quotient * base) * power
+      for _ in 0..<4 {
+        first -= 1
+        unsafe store(UInt32(word % 10_000), start, first)
+        word /= 10_000
+      }
+      (rest, power) = (quotient, 1)
+    }
+    return unsafe try? made(
+      start + 2 * first, count: count - first, weight: count - first - 1 - fraction, isNegative: mantissa < 0,
+      displayScale: scale)
   }
 
   /// Room for `count` digits behind a head.
@@ -118,7 +145,7 @@ internal import Syntax
 
   /// The product with a number of up to eleven digits, two digits of 10,000 at a time.
   func times(_ factor: Value, _ arena: Arena) throws(SQLError) -> Value? {
-    guard factor.isFiniteSmallNumeric, factor.mantissa != 0, weight >= LongNumeric.leastWeight,
+    guard factor.isFiniteSmallNumeric, factor.mantissa != 0,
       displayScale + factor.displayScale <= NumericVariable.maximumDisplayScale
     else { return nil }
     // With a multiple of four decimals its digits begin where those here do.
@@ -190,7 +217,7 @@ internal import Syntax
   func rounded(to scale: Int, _ arena: Arena) throws(SQLError) -> Value? {
     // Decimals that are kept, from the first of the first digit.
     let kept = (weight + 1) * 4 + scale
-    guard scale >= 0, weight >= LongNumeric.leastWeight else { return nil }
+    guard scale >= 0, kept > 0 else { return nil }
     let length = min((kept + 3) / 4, count)
     let start = unsafe LongNumeric.room(length + 1, arena) + 2
     unsafe start.copyMemory(from: digits, byteCount: 2 * length)

@@ -34,7 +34,8 @@ package enum Numeric {
   /// mantissa · 10^-scale as a value.
   @inline(__always) static func make(_ mantissa: Int128, scale: Int, _ arena: Arena) -> Value {
     small(mantissa, scale: scale)
-      ?? make(NumericVariable(magnitude: mantissa.magnitude, isNegative: mantissa < 0, scale: scale), arena)
+      ?? LongNumeric.value(mantissa, scale: scale, arena)
+      ?? make(NumericVariable(magnitude: 0, isNegative: false, scale: scale), arena)
   }
 
   @inline(__always) private static func small(_ mantissa: Int128, scale: Int) -> Value? {
@@ -79,20 +80,24 @@ package enum Numeric {
 
   private static func smallMantissa(_ variable: NumericVariable) -> Int64? {
     if variable.isZero { return 0 }
-    if variable.weight > 4 { return nil }
-    let fraction = (variable.displayScale + 3) / 4
-    // Digits below the display scale cannot be: every operation rounds to its scale.
-    var magnitude: UInt128 = 0
-    var w = variable.weight
-    while w >= -fraction {
-      let (scaled, overflow) = magnitude.multipliedReportingOverflow(by: 10000)
-      if overflow { return nil }
-      magnitude = scaled + UInt128(variable.digit(atWeight: w))
-      w -= 1
+    return smallMagnitude(weight: variable.weight, scale: variable.displayScale) {
+      Int(variable.digit(atWeight: variable.weight - $0))
     }
-    magnitude /= UInt128(NumericVariable.smallPowers[fraction * 4 - variable.displayScale])
-    guard magnitude < 1 << 63 else { return nil }
-    return variable.isNegative ? -Int64(magnitude) : Int64(magnitude)
+    .map { variable.isNegative ? -$0 : $0 }
+  }
+
+  /// The mantissa of a number's digits, if it belongs in the small form. Digits below the scale cannot be: every operation rounds.
+  @inline(__always)
+  static func smallMagnitude(weight: Int, scale: Int, digit: (Int) -> Int) -> Int64? {
+    guard scale <= 18, 4 * weight + scale <= 18 else { return nil }
+    var magnitude: Int128 = 0
+    let whole = weight + 1 + scale / 4
+    guard whole >= 0 else { return 0 }
+    for index in 0..<whole { magnitude = magnitude &* 10_000 &+ Int128(digit(index)) }
+    if scale % 4 > 0 {
+      magnitude = magnitude &* Int128(powers64[scale % 4]) &+ Int128(Int64(digit(whole)) / powers64[4 - scale % 4])
+    }
+    return Int64(exactly: magnitude)
   }
 
   // MARK: Arithmetic
@@ -189,11 +194,12 @@ package enum Numeric {
   private static func smallQuotient(_ a: Value, _ b: Value, _ arena: Arena) -> Value? {
     guard a.mantissa != 0, b.mantissa != 0 else { return nil }
     let scale = NumericVariable.divisionScale(leading(a), leading(b))
-    var dividend = UInt128(a.mantissa.magnitude)
-    for _ in 0..<scale + b.displayScale - a.displayScale {
-      guard dividend < 1 << 123 else { return nil }
-      dividend &*= 10
-    }
+    let shift = scale + b.displayScale - a.displayScale
+    guard shift <= 38,
+      case (let dividend, false) = UInt128(a.mantissa.magnitude).multipliedReportingOverflow(
+        by: powers[shift].magnitude),
+      dividend < 1 << 126
+    else { return nil }
     let divisor = UInt128(b.mantissa.magnitude)
     let quotient = Int128((dividend + divisor / 2) / divisor)
     return make((a.mantissa < 0) == (b.mantissa < 0) ? quotient : -quotient, scale: scale, arena)

@@ -22,8 +22,9 @@ package import Syntax
 //   2. A column at or beyond n reads as the column's missing value: the constant default of ALTER TABLE … ADD COLUMN.
 //   3. Every offset is checked against the row's length before it is read: a damaged row is an error, never a trap.
 
-/// Where the columns of a table lie within its rows. Immutable; built once per table version.
-package struct RowLayout: Sendable {
+/// Where the columns of a table lie within its rows. Immutable; built once per table version. A class, since a copy
+/// would count each of its lists.
+package final class RowLayout: Sendable {
   @frozen @usableFromInline struct Column: Sendable {
     @usableFromInline let storage: StorageClass
     /// Offset in the fixed section, or index among the variable columns.

@@ -322,6 +322,8 @@ package enum TypeTable {
   }
   @inline(__always)
   static func shape(of id: TypeID) -> Shape {
+    // Each use of the property asks whether it is computed yet.
+    let shapes = shapes
     guard id.rawValue < shapes.count, let shape = shapes[Int(id.rawValue)] else { return otherShape(id) }
     return shape
   }
