@@ -17,7 +17,8 @@ internal import Values
 // 3. Temporary tables, materialized views and indexes are nobody else's.
 // 4. What a large transaction has staged (StagedWrite.swift) is in the store at v - 1, and takes effect with its commit. The
 //    transactions that staged it change nothing of a table.
-// 5. The rows of a large transaction are read by who follows, and never held all at once (LargeChanges.swift).
+// 5. The rows of a large transaction are read by who follows, and never held all at once (LargeChanges.swift). It is large by
+//    its batch, or by the rows that it replaces: a deletion takes a few bytes of the log, whatever it deletes.
 
 /// Reads one transaction after the other. Not for several threads.
 struct ChangeDecoder {
@@ -51,6 +52,21 @@ struct ChangeDecoder {
     var staged: [KeyRange] = []
   }
 
+  /// The changes of a transaction that may be small.
+  private struct Rows {
+    var changes: [RowChange] = []
+    private(set) var formerSizeBytes = 0
+    var areTooMany: Bool { formerSizeBytes >= 4 * LargeChanges.smallestSizeBytes }
+
+    /// An update, or without a new row a deletion.
+    mutating func replace(_ old: [UInt8], by new: [Datum]?, in table: TableDescriptor) throws(SQLError) {
+      formerSizeBytes += old.count
+      changes.append(
+        RowChange(
+          kind: new == nil ? .delete : .update, table: table, old: try ChangeDecoder.row(old, table), new: new ?? []))
+    }
+  }
+
   /// The state at a version.
   static func past(_ version: Version, _ manager: TransactionManager) throws(SQLError) -> Transaction {
     var options = TransactionOptions(isolation: .repeatableRead, isReadOnly: true, asOf: version)
@@ -62,8 +78,12 @@ struct ChangeDecoder {
   mutating func transaction(
     _ batch: UnsafeRawBufferPointer, version: Version, time: UInt64
   ) throws(SQLError) -> ChangedTransaction {
-    var writes: Writes
-    do throws(DecodingError) { writes = unsafe try Self.read(batch) } catch { throw Self.damaged(version, error) }
+    func read(isLarge: Bool) throws(SQLError) -> Writes {
+      do throws(DecodingError) { return unsafe try Self.read(batch, isLarge: isLarge) } catch {
+        throw Self.damaged(version, error)
+      }
+    }
+    var writes = try read(isLarge: batch.count >= LargeChanges.smallestSizeBytes)
     let before = try Self.past(Version(version.rawValue - 1), manager)
     defer { before.rollback() }
     for range in writes.staged where !writes.hasDefinitions {
@@ -79,7 +99,12 @@ struct ChangeDecoder {
     var changes = moved.filter { !writes.rewritten.contains($0.storage.rawValue) }.map {
       RowChange(kind: .truncate, table: $0)
     }
-    for write in writes.ofRows { try append(write, before, tables, rewritten: writes.rewritten, to: &changes) }
+    var rows = Rows()
+    for write in writes.ofRows where !rows.areTooMany {
+      try append(write, before, tables, rewritten: writes.rewritten, to: &rows)
+    }
+    if rows.areTooMany { (rows, writes) = (Rows(), try read(isLarge: true)) }
+    changes += rows.changes
     var (large, replaced): (LargeChanges?, LargeChanges?) = (nil, nil)
     if writes.isLarge {
       large = LargeChanges(
@@ -97,7 +122,8 @@ struct ChangeDecoder {
     return ChangedTransaction(
       version: version, time: Int64(time / 1000) - Self.epochMicroseconds, catalog: tables.catalog,
       formerCatalog: old.catalog,
-      changes: ChangeOrder.ordered(changes, tables.catalog), large, replaced: replaced, isOwn: writes.isOwn)
+      changes: ChangeOrder.ordered(changes, tables.catalog), large, replaced: replaced, isOwn: writes.isOwn,
+      sizeBytes: batch.count + rows.formerSizeBytes)
   }
 
   /// Takes the transaction's definitions in, and returns the tables that have got another storage.
@@ -123,10 +149,10 @@ struct ChangeDecoder {
   /// From 1970 to 2000.
   private static let epochMicroseconds: Int64 = 946_684_800_000_000
 
-  private static func read(_ batch: UnsafeRawBufferPointer) throws(DecodingError) -> Writes {
+  private static func read(_ batch: UnsafeRawBufferPointer, isLarge: Bool) throws(DecodingError) -> Writes {
     var writes = Writes()
     var reader = unsafe try WriteBatchReader(batch)
-    writes.isLarge = unsafe reader.takesStaged || batch.count >= LargeChanges.smallestSizeBytes
+    writes.isLarge = unsafe reader.takesStaged || isLarge
     if unsafe !reader.metadata.isEmpty {
       var metadata = unsafe ByteReader(reader.metadata)
       while unsafe !metadata.isAtEnd {
@@ -197,32 +223,30 @@ struct ChangeDecoder {
 
   private func append(
     _ write: Write, _ before: Transaction, _ tables: FollowedTables, rewritten: Set<UInt32>,
-    to changes: inout [RowChange]
+    to rows: inout Rows
   ) throws(SQLError) {
     switch write {
     case .put(let key, let value):
       guard let table = tables[Self.storage(key)], !rewritten.contains(table.storage.rawValue) else { return }
       let new = try Self.row(value, table)
       if let old = try sqlErrors({ () throws(TransactionError) in try before.get(key) }) {
-        changes.append(RowChange(kind: .update, table: table, old: try Self.row(old, table), new: new))
+        try rows.replace(old, by: new, in: table)
       } else {
-        changes.append(RowChange(kind: .insert, table: table, new: new))
+        rows.changes.append(RowChange(kind: .insert, table: table, new: new))
       }
     case .delete(let key):
       guard let table = tables[Self.storage(key)],
         let old = try sqlErrors({ () throws(TransactionError) in try before.get(key) })
       else { return }
-      changes.append(RowChange(kind: .delete, table: table, old: try Self.row(old, table)))
+      try rows.replace(old, by: nil, in: table)
     case .deleteRange(let range):
       // The storage of a table that is truncated or dropped is none any more.
       guard let table = tables[Self.storage(range.lower)] else { return }
-      var rows: [[UInt8]] = []
-      try sqlErrors { () throws(TransactionError) in
-        let cursor = try before.cursor(range, isRemembered: false)
-        defer { cursor.close() }
-        while try cursor.next() { rows.append(unsafe Array(cursor.value)) }
+      let cursor = try sqlErrors { () throws(TransactionError) in try before.cursor(range, isRemembered: false) }
+      defer { cursor.close() }
+      while !rows.areTooMany, try sqlErrors(cursor.next) {
+        try rows.replace(unsafe Array(cursor.value), by: nil, in: table)
       }
-      for row in rows { changes.append(RowChange(kind: .delete, table: table, old: try Self.row(row, table))) }
     }
   }
 

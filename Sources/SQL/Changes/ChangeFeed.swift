@@ -9,7 +9,7 @@ internal import Transactions
 package final class ChangeFeed: Sendable {
   private struct State {
     var decoder: ChangeDecoder
-    /// The last transactions that were read, without a gap, and what their records took.
+    /// The last transactions that were read, without a gap, and what they take.
     var recent: [ChangedTransaction] = []
     var sizes: [Int] = []
     var sizeBytes = 0
@@ -66,9 +66,12 @@ package final class ChangeFeed: Sendable {
             let batch = unsafe batches[number]
             let at = group.firstVersion.advanced(by: UInt64(number))
             guard at > version, at <= visible else { continue }
-            found.append(unsafe try state.decoder.transaction(batch, version: at, time: time))
-            sizes.append(batch.count + Self.overheadSizeBytes)
-            sizeBytes += batch.count + Self.overheadSizeBytes
+            let transaction = unsafe try state.decoder.transaction(batch, version: at, time: time)
+            found.append(transaction)
+            sizes.append(transaction.sizeBytes + Self.overheadSizeBytes)
+            sizeBytes += transaction.sizeBytes + Self.overheadSizeBytes
+            // The group is read again for its rest.
+            if sizeBytes >= Self.recentSizeBytes { break }
           }
         } catch {
           problem = error
@@ -117,7 +120,7 @@ package final class ChangeFeed: Sendable {
     state.sizes += sizes
     state.sizeBytes += sizes.reduce(0, +)
     // What is very large is read again by who comes later.
-    if found.contains(where: { $0.batchSizeBytes > Self.recentSizeBytes }) {
+    if found.contains(where: { $0.sizeBytes > Self.recentSizeBytes }) {
       return (state.recent, state.sizes, state.sizeBytes) = ([], [], 0)
     }
     guard state.sizeBytes > Self.recentSizeBytes else { return }

@@ -13,8 +13,10 @@ struct PublishedTable {
   private(set) var isKey: [Bool]
   let isKnownByAll: Bool
   let operations: PublicationDescriptor.Operations
-  /// The rows that are sent, if any of these holds; empty: all.
-  let conditions: [CompiledExpression]
+  /// The rows that one publication sends of some operations; all, without a condition.
+  typealias Filter = (operations: PublicationDescriptor.Operations, condition: CompiledExpression?)
+  /// Empty: all rows are sent.
+  private let filters: [Filter]
 
   /// pg_class.relreplident, as a follower needs it: rows without a key are known by all of it.
   var identityLetter: UInt8 { UInt8(ascii: isKnownByAll ? "f" : isIndexed ? "i" : "d") }
@@ -27,12 +29,12 @@ struct PublishedTable {
 
   init(
     _ table: TableDescriptor, shown: TableDescriptor, columns numbers: [Int],
-    _ operations: PublicationDescriptor.Operations, _ conditions: [CompiledExpression], _ catalog: CatalogSnapshot
+    _ operations: PublicationDescriptor.Operations, _ filters: [Filter], _ catalog: CatalogSnapshot
   ) {
     self.shown = shown
     schema = catalog.schema(shown.schema)?.name ?? ""
     self.operations = operations
-    self.conditions = conditions
+    self.filters = filters.contains { $0.condition != nil } ? filters : []
     let sent = shown.columns.filter { $0.isPublished && (numbers.isEmpty || numbers.contains($0.number)) }
     columns = sent
     places = sent.map { column in table.column(named: column.name)?.place ?? -1 }
@@ -60,11 +62,15 @@ struct PublishedTable {
   func values(_ row: [Datum]) -> [Datum] { places.map { $0 < 0 || $0 >= row.count ? .null : row[$0] } }
 
   /// Whether the row is one of those that are sent.
-  func covers(_ row: [Datum], _ context: inout EvaluationContext) throws(SQLError) -> Bool {
-    if conditions.isEmpty { return true }
+  private func covers(
+    _ row: [Datum], of operation: PublicationDescriptor.Operations, _ context: inout EvaluationContext
+  ) throws(SQLError) -> Bool {
+    if filters.isEmpty { return true }
+    let own = filters.filter { !$0.operations.isDisjoint(with: operation) }
     let buffer = ValueBuffer(row.count)
     for place in row.indices { buffer[place] = row[place].value(in: context.arena) }
-    for condition in conditions {
+    for filter in own.isEmpty ? filters : own {
+      guard let condition = filter.condition else { return true }
       let result = try condition.value(buffer.frame, &context)
       if !result.isNull, result.bool { return true }
     }
@@ -77,14 +83,18 @@ struct PublishedTable {
   /// - Parameter isResent: all rows of its table go and come again; one half alone would lose them, or double them.
   func told(_ change: RowChange, isResent: Bool, _ context: inout EvaluationContext) throws(SQLError) -> RowChange? {
     var told = change
+    let operation: PublicationDescriptor.Operations =
+      isResent
+      ? [.insert, .update, .delete]
+      : change.isOfUpdate || change.kind == .update ? .update : change.kind == .insert ? .insert : .delete
     switch change.kind {
     // All of a transaction are told together.
     case .truncate: return nil
-    case .insert: if try !covers(change.new, &context) { return nil }
-    case .delete: if try !covers(change.old, &context) { return nil }
+    case .insert: if try !covers(change.new, of: operation, &context) { return nil }
+    case .delete: if try !covers(change.old, of: operation, &context) { return nil }
     case .update:
       guard operations.contains(.update) else { return nil }
-      switch (try covers(change.old, &context), try covers(change.new, &context)) {
+      switch (try covers(change.old, of: operation, &context), try covers(change.new, of: operation, &context)) {
       case (true, true): return told
       case (false, false): return nil
       case (true, false): (told.kind, told.new) = (.delete, [])
@@ -92,8 +102,7 @@ struct PublishedTable {
       }
       return told
     }
-    return isResent || operations.contains(change.isOfUpdate ? .update : told.kind == .insert ? .insert : .delete)
-      ? told : nil
+    return isResent || operations.contains(operation) ? told : nil
   }
 }
 
@@ -102,58 +111,63 @@ final class PublishedTables {
   let catalog: CatalogSnapshot
   private struct Part {
     var shown: TableDescriptor
-    var columns: [Int]
     var operations: PublicationDescriptor.Operations
-    var conditions: [StoredExpression]?
+    var deciding: [(operations: PublicationDescriptor.Operations, member: PublicationDescriptor.Member)]
   }
   private let registry: FunctionRegistry
   /// By whose names tables are told, if not by `catalog`'s.
   var later: CatalogSnapshot?
-  private var parts: [ObjectID: Part] = [:]
+  private let memberships: [PublicationMembership]
   /// Those that were asked for.
-  private var tables: [ObjectID: PublishedTable] = [:]
+  private var tables: [ObjectID: PublishedTable?] = [:]
 
   /// - Throws: undefined_object where there is no publication of a name.
   init(_ names: [String], _ catalog: CatalogSnapshot, _ registry: FunctionRegistry) throws(SQLError) {
     (self.catalog, self.registry) = (catalog, registry)
-    for name in names {
+    memberships = try names.map { (name) throws(SQLError) in
       guard let publication = catalog.publication(named: name) else {
         throw SQLError(.undefinedObject, "publication \"\(name)\" does not exist")
       }
-      for member in catalog.published(publication) {
-        guard let shown = catalog.tables[member.table] else { continue }
-        for table in shown.isPartitioned ? catalog.descendants(of: shown) : [shown] where !table.isPartitioned {
-          let conditions = member.condition.map { [$0] }
-          guard let known = parts[table.id] else {
-            parts[table.id] = Part(
-              shown: shown, columns: member.columns, operations: publication.operations, conditions: conditions)
-            continue
-          }
-          guard known.columns == member.columns || known.shown.id != shown.id else {
-            throw SQLError(
-              .featureNotSupported,
-              "cannot use different column lists for table \"\(shown.name)\" in different publications")
-          }
-          parts[table.id]?.operations.formUnion(publication.operations)
-          parts[table.id]?.conditions = known.conditions.flatMap { old in conditions.map { old + $0 } }
-          if shown.isPartitioned { parts[table.id]?.shown = shown }
-        }
-      }
+      return PublicationMembership(publication, in: catalog)
     }
   }
 
-  func contains(_ table: TableDescriptor) -> Bool { parts[table.id] != nil }
+  func contains(_ table: TableDescriptor) -> Bool { part(table) != nil }
 
   func find(_ table: TableDescriptor) throws(SQLError) -> PublishedTable? {
     if let known = tables[table.id] { return known }
-    guard let part = parts[table.id] else { return nil }
-    let conditions = try (part.conditions ?? []).map { (condition) throws(SQLError) in
-      try CompiledExpression(try catalog.binder(registry).rowCondition(condition.tree, table, .check).withoutPositions)
+    var made = try make(table)
+    if let later { made?.rename(as: later) }
+    tables[table.id] = .some(made)
+    return made
+  }
+
+  /// The publications that tell it as its topmost table decide of columns and rows.
+  private func part(_ table: TableDescriptor) -> Part? {
+    guard !table.isPartitioned else { return nil }
+    let all = memberships.compactMap { own in
+      own.member(for: table).map { (operations: own.publication.operations, member: $0) }
     }
-    tables[table.id] = PublishedTable(
-      table, shown: part.shown, columns: part.columns, part.operations, conditions, catalog)
-    if let later { tables[table.id]?.rename(as: later) }
-    return tables[table.id]
+    let line = [table] + catalog.ancestors(of: table)
+    guard let shown = line.last(where: { own in all.contains { $0.member.table == own.id } }) else { return nil }
+    return Part(
+      shown: shown, operations: all.reduce([]) { $0.union($1.operations) },
+      deciding: all.filter { $0.member.table == shown.id })
+  }
+
+  private func make(_ table: TableDescriptor) throws(SQLError) -> PublishedTable? {
+    guard let part = part(table) else { return nil }
+    let (shown, deciding) = (part.shown, part.deciding)
+    let whole = shown.columns.filter(\.isPublished).map(\.number)
+    guard Set(deciding.map { Set($0.member.columns.isEmpty ? whole : $0.member.columns) }).count == 1 else {
+      throw SQLError(
+        .featureNotSupported, "cannot use different column lists for table \"\(shown.name)\" in different publications")
+    }
+    let filters = try deciding.map { (own) throws(SQLError) -> PublishedTable.Filter in
+      guard let condition = own.member.condition else { return (own.operations, nil) }
+      return (own.operations, try CompiledExpression(catalog.rowFilter(condition, table, registry)))
+    }
+    return PublishedTable(table, shown: shown, columns: deciding[0].member.columns, part.operations, filters, catalog)
   }
 
   /// Of a table that is sent again: whether it is truncated first. Deletes leave followers their own rows and foreign keys, but
@@ -166,7 +180,7 @@ final class PublishedTables {
     {
       return false
     }
-    guard let part = parts[table.id], part.shown.id == table.id, part.operations.contains(.truncate) else {
+    guard let part = part(table), part.shown.id == table.id, part.operations.contains(.truncate) else {
       return false
     }
     return ([table] + catalog.ancestors(of: table)).allSatisfy {

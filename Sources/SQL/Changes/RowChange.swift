@@ -31,21 +31,21 @@ package final class ChangedTransaction: Sendable {
   let replaced: LargeChanges?
   /// Whether it did nothing but note how far somebody has read.
   package let isOwn: Bool
+  /// Of the keys and rows that it holds.
+  let sizeBytes: Int
 
   init(
     version: Version, time: Int64, catalog: CatalogSnapshot, formerCatalog: CatalogSnapshot, changes: [RowChange],
     _ large: LargeChanges?,
-    replaced: LargeChanges?, isOwn: Bool
+    replaced: LargeChanges?, isOwn: Bool, sizeBytes: Int
   ) {
     (self.version, self.time, self.catalog, self.isOwn) = (version, time, catalog, isOwn)
-    self.formerCatalog = formerCatalog
+    (self.formerCatalog, self.sizeBytes) = (formerCatalog, sizeBytes)
     (self.changes, self.large, self.replaced) = (changes, large, replaced)
   }
 
   /// Whether its changes are read as they are told, instead of being there.
   package var isLarge: Bool { large != nil }
-  /// What it takes in memory, beside small things.
-  var batchSizeBytes: Int { large?.batch.count ?? 0 }
 
   var truncated: [TableDescriptor] { changes.prefix { $0.kind == .truncate }.map(\.table) }
 

@@ -111,6 +111,7 @@ final class BandSearch {
     (places, leastEnd) = (0..<0, least)
     guard !latest.isNull, !least.isNull else { return true }
     let first = firstPlace(from: 0) { entries.value($0, Column.hash).int >= hash }
+    // Without its expressions, which each step would count.
     let upper = self.upper.map { (order: $0.order, isInclusive: $0.isInclusive) }
     let end = firstPlace(from: first) { entry in
       guard entries.value(entry, Column.hash).int == hash else { return true }

@@ -97,7 +97,7 @@ internal import Values
   }
 
   private func keepRow() {
-    unsafe Uncounted(store).use { $0.append(row.arguments) }
+    unsafe Uncounted(store).use { unsafe $0.append(row.buffer) }
   }
 
   private func enter(_ group: Int) -> Bool {

@@ -103,9 +103,6 @@ protocol StatementServices: AnyObject {
   /// In the middle of a statement: drops those that need not wait, if it `mayDrop` any, and moves many to a file.
   func shorten(_ pending: PendingChecks, mayDrop: Bool, _ transaction: Transaction) throws(SQLError)
   /// Calls a function of the user's: types of the arguments where the function is polymorphic.
-  func call(
-    _ routine: Routine, _ types: [SQLType], _ arguments: Arguments, into arena: Arena
-  ) throws(SQLError) -> Value
   func rows(of routine: Routine, _ types: [SQLType], _ arguments: Arguments) throws(SQLError) -> KeptRows
   func hasTriggers(_ table: TableDescriptor) throws(SQLError) -> Bool
   /// The active triggers of a table.

@@ -57,7 +57,8 @@ extension [CompiledExpression] {
     unsafe try Uncounted(self[place]).value(frame, &context)
   }
 
-  /// Their values over the frame, each at its place. A loop in the caller would count its properties for each of them.
+  /// Their values over the frame, each at its place. A loop in the caller would count its properties for each of them. As it
+  /// is a call, any list lives to its end.
   @inline(never)
   func evaluate(_ frame: Frame, _ context: inout EvaluationContext, into values: ValueBuffer) throws(SQLError) {
     for place in indices { values[place] = unsafe try value(place, frame, &context) }
@@ -227,10 +228,10 @@ final class RowStore {
     }
   }
   /// Columns that are missing are null.
-  @inline(__always)
-  func append(_ values: Arguments) {
+  @unsafe @inline(__always)
+  func append(_ values: UnsafeBufferPointer<Value>) {
     let row = addRow()
-    for column in 0..<width { set(row, column, column < values.count ? values[column] : .null) }
+    for column in 0..<width { set(row, column, column < values.count ? unsafe values[column] : .null) }
   }
   /// Puts the columns from `first` on back into `slots`.
   @inline(__always)

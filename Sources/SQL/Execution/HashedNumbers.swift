@@ -9,8 +9,7 @@ struct HashedNumbers {
   var count: Int { hashes.count }
   var usedBytes: Int { (places.count + hashes.count) * 4 }
 
-  ///
-  /// It changes nothing, but a property that is only read would be copied for the time of `isWanted`.
+  /// It changes nothing, but a property that is only read would be copied. So `isWanted` must not look at this table.
   @inline(__always)
   mutating func first<E: Error>(_ hash: UInt32, where isWanted: (Int) throws(E) -> Bool) throws(E) -> Int? {
     guard !places.isEmpty else { return nil }

@@ -2,6 +2,7 @@ internal import Syntax
 internal import Values
 
 /// The keys of a sort: each is a saved slot, or computed and kept in front of them.
+/// A class, since a copy would count each of its lists.
 final class SortLayout {
   let expressions: [CompiledExpression]
   let orders: [KeyOrder]

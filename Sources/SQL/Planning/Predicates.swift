@@ -38,12 +38,14 @@ extension TypedExpression {
   var callsUsersFunction: Bool { callsRoutines { _ in true } }
 
   /// The same of those whose volatility counts.
-  func callsRoutines(_ counts: (Volatility) -> Bool) -> Bool {
+  func callsRoutines(_ counts: (Volatility) -> Bool) -> Bool { callsRoutine { counts($0.volatility) } }
+
+  func callsRoutine(where counts: (ScalarFunction) -> Bool) -> Bool {
     contains { part in
       switch part.node {
       case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
         .quantified(_, _, let function, _), .nullif(_, _, let function):
-        function.inlined?.callsRoutines(counts) ?? (function.routine != 0 && counts(function.volatility))
+        function.inlined?.callsRoutine(where: counts) ?? (function.routine != 0 && counts(function))
       default: false
       }
     }

@@ -5,6 +5,8 @@ internal import Values
 /// Steps that only compute.
 extension Activation {
   func run(_ computing: Computing) throws(SQLError) -> Flow {
+    // The query of a loop around it, or a condition, may have changed settings.
+    renew()
     let made = made(computing)
     var isCurrent = true
     for part in made.parts {
@@ -222,6 +224,7 @@ private struct ComputationMaker {
     case .check(let condition, let message): try check(condition, message)
     case .raise(let raise):
       guard let format = raise.plainNotice else { return end(.step(step)) }
+      try refuseFolding(raise.arguments)
       let arguments = try raise.arguments.map { try scalar($0) }
       try compiler.perform(
         TypedExpression(
@@ -230,7 +233,13 @@ private struct ComputationMaker {
     }
   }
 
+  /// What a message or a check calls is not to run before it is reached.
+  private func refuseFolding(_ pieces: [Piece?]) throws {
+    for case let piece? in pieces where try activation.foldsRoutine(piece) { throw NotComputed() }
+  }
+
   private mutating func check(_ piece: Piece, _ message: Piece?) throws {
+    try refuseFolding([piece, message])
     let unchecked = try compiler.unless(TypedExpression(.call(Activation.checkingAsserts, []), .bool))
     let failed = try compiler.unless(condition(piece))
     let held = compiler.jump()

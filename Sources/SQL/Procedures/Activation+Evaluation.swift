@@ -125,6 +125,14 @@ extension Activation {
     return try bind(tree, names(piece), binder).map { (bound) throws(SQLError) in try settled(bound, type, binder) }
   }
 
+  /// Whether to plan it would call a user's function, over constants.
+  func foldsRoutine(_ piece: Piece) throws(SQLError) -> Bool {
+    guard case .expression(let tree) = piece.fragment.content else { return false }
+    return try bind(tree, names(piece), session.makeBinder(parameterTypes: program.slotTypes))?.contains { part in
+      part.callsRoutines { $0 == .immutable } && !part.contains { if case .parameter = $0.node { true } else { false } }
+    } ?? false
+  }
+
   private func bind(
     _ tree: Syntax.Expression, _ names: VariableNames, _ binder: Binder
   ) throws(SQLError) -> TypedExpression? {

@@ -262,6 +262,7 @@ extension Activation {
       } else {
         unsafe try assignRow(targets, UnsafeBufferPointer(start: row.pointer, count: types.count), names, types)
       }
+      if count == 1 { renew() }
       if count == 1, let whole = self.computation(ofLoop: steps) {
         computation = whole
         if targets.count == 1, case .variable(let variable) = targets[0].place,

@@ -204,7 +204,69 @@ extension DefinitionRunner {
     guard let condition else { return nil }
     let binder = try definingBinder()
     _ = try binder.rowCondition(condition, table, .check, isWritten: true)
-    return binder.stored(condition)
+    let (stored, catalog) = (binder.stored(condition), try catalog())
+    // A slot goes by the filter of each transaction's time: one that fails would hold it up for good.
+    let filter = try catalog.rowFilter(stored, table, session.database.registry)
+    guard !filter.callsRoutine(where: { catalog.callable(ObjectID($0.routine))?.descriptor.extensionFunction == nil })
+    else {
+      throw SQLError(
+        .featureNotSupported, "invalid publication WHERE expression", detail: "User-defined functions are not allowed.",
+        hint: "Keep the function's result in a column, and test that.")
+    }
+    return stored
+  }
+
+  // MARK: Columns that go or change
+
+  private func publications(of table: TableDescriptor, where isMeant: (PublicationDescriptor.Member) -> Bool)
+    throws(SQLError) -> [PublicationDescriptor]
+  {
+    try catalog().publications.filter { $0.members.contains { $0.table == table.id && isMeant($0) } }
+  }
+
+  private func isFiltered(
+    _ member: PublicationDescriptor.Member, by column: ColumnDescriptor, of table: TableDescriptor
+  ) -> Bool {
+    member.condition.flatMap { try? catalog().rowFilter($0, table, session.database.registry) }?.columnsUsed.contains(
+      column.place) ?? false
+  }
+
+  /// Takes the table out of the publications that filter by a column, or list no other.
+  func unpublish(needing column: ColumnDescriptor, of table: TableDescriptor, cascade: Bool) throws(SQLError) {
+    let needing = try publications(of: table) { member in
+      isFiltered(member, by: column, of: table)
+        || member.columns.filter { !table.column($0).isDropped } == [column.number]
+    }
+    for var publication in needing {
+      guard cascade else {
+        throw SQLError(
+          .dependentObjects,
+          "cannot drop column \(column.name) of table \(table.name) because other objects depend on it",
+          detail:
+            "publication of table \(table.name) in publication \(publication.name) depends on column \(column.name) of table \(table.name)",
+          hint: "Use DROP ... CASCADE to drop the dependent objects too.")
+      }
+      notice(
+        .successfulCompletion, "drop cascades to publication of table \(table.name) in publication \(publication.name)")
+      publication.members.removeAll { $0.table == table.id }
+      try put(.publication(publication))
+    }
+  }
+
+  /// After a column has got another type.
+  func checkRowFilters(of table: TableDescriptor, before: CatalogSnapshot) throws(SQLError) {
+    let (now, registry) = (try catalog(), session.database.registry)
+    func isValid(_ condition: StoredExpression, in catalog: CatalogSnapshot) -> Bool {
+      catalog.tables[table.id].flatMap { try? catalog.rowFilter(condition, $0, registry) } != nil
+    }
+    let broken = try publications(of: table) {
+      $0.condition.map { isValid($0, in: before) && !isValid($0, in: now) } ?? false
+    }
+    guard let publication = broken.first else { return }
+    throw SQLError(
+      .featureNotSupported, "cannot alter type of a column used by a publication WHERE clause",
+      detail: "The condition of publication \(publication.name) does not suit the new type.",
+      hint: "Change the publication first.")
   }
 
   // MARK: Options

@@ -114,33 +114,20 @@ extension CatalogSnapshot {
     }
   }
 
+  /// A member's condition as followers compute it, which have no session.
+  func rowFilter(_ condition: StoredExpression, _ table: TableDescriptor, _ registry: FunctionRegistry) throws(SQLError)
+    -> TypedExpression
+  {
+    try binder(registry).rowCondition(condition.tree, table, .check).withoutPositions
+  }
+
   /// What is published of each table: of a partitioned one itself, where its partitions are told as it, and them otherwise.
   func published(_ publication: PublicationDescriptor) -> [PublicationDescriptor.Member] {
-    var members = publication.members
-    let named = Set(members.map(\.table))
-    for table in allTables where !named.contains(table.id) {
-      let isIn = publication.isForAllTables || publication.schemas.contains(table.schema)
-      let isTable = !table.isTemporary && table.schema != .temporarySchema && table.materialized == nil
-      if isIn, isTable { members.append(PublicationDescriptor.Member(table: table.id)) }
-    }
-    var found: [ObjectID: PublicationDescriptor.Member] = [:]
-    for member in members {
-      guard let table = tables[member.table] else { continue }
-      let parts = table.isPartitioned && !publication.isViaRoot ? descendants(of: table) : [table]
-      for part in parts where !part.isPartitioned || publication.isViaRoot {
-        var own = member
-        own.table = part.id
-        own.columns = member.columns.compactMap { part.column(named: table.column($0).name)?.number }
-        // What is said of a partition itself goes before what it has from its parent.
-        if found[part.id] == nil || part.id == table.id { found[part.id] = own }
+    let membership = PublicationMembership(publication, in: self)
+    return allTables.compactMap { table in
+      membership.member(for: table).flatMap {
+        $0.table == table.id && (publication.isViaRoot || !table.isPartitioned) ? $0 : nil
       }
-    }
-    if publication.isViaRoot {
-      for id in found.keys {
-        guard let table = tables[id] else { continue }
-        if ancestors(of: table).contains(where: { $0.isPartitioned && found[$0.id] != nil }) { found[id] = nil }
-      }
-    }
-    return found.values.sorted { $0.table < $1.table }
+    }.sorted { $0.table < $1.table }
   }
 }

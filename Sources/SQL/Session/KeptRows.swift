@@ -49,9 +49,8 @@ final class KeptRows {
   /// Adds a copy of a row.
   @unsafe func add(_ values: UnsafeBufferPointer<Value>) throws(SQLError) {
     let isOverLimit = unsafe Uncounted(recent).use { recent in
-      let row = recent.addRow()
       // A row without columns (SELECT FROM t) is kept as one null.
-      for index in 0..<width { recent.set(row, index, index < values.count ? unsafe values[index] : .null) }
+      unsafe recent.append(values)
       return recent.isOverLimit
     }
     if isOverLimit { try spill() }
@@ -68,9 +67,7 @@ final class KeptRows {
   /// Copies row `row` into `buffer`; the values are valid until the next call.
   func load(_ row: Int, into buffer: ValueBuffer) throws(SQLError) {
     precondition(buffer.count <= width)
-    if row < loaded?.first ?? 0 || row - (loaded?.first ?? 0) >= loaded?.rows.count ?? 0 {
-      loaded = try rows(around: row)
-    }
+    if loaded.map({ row < $0.first || row - $0.first >= $0.rows.count }) ?? true { loaded = try rows(around: row) }
     guard let first = loaded?.first, let values = loaded?.rows.arguments(row - first, from: 0, count: buffer.count)
     else { return }
     for column in 0..<buffer.count { buffer[column] = values[column] }

@@ -126,6 +126,7 @@ internal import Syntax
       }
       (rest, power) = (quotient, 1)
     }
+    // So few digits do not overflow.
     return unsafe try? made(
       start + 2 * first, count: count - first, weight: count - first - 1 - fraction, isNegative: mantissa < 0,
       displayScale: scale)

@@ -99,6 +99,13 @@ import Testing
     #expect(!isMerged("SELECT * FROM g JOIN g h ON g.tenant = h.tenant AND h.id IN (g.id + 1, g.id + 2) ORDER BY 1, 2"))
   }
 
+  @Test(arguments: ["", "JOIN b ON b.id = s.k ORDER BY s.k"]) func aLimitIsPassedThroughAnOffset(_ rest: String) {
+    _ = session.lines("CREATE INDEX ON a (k)")
+    let query = "SELECT * FROM (SELECT k, max(v) FROM a GROUP BY k ORDER BY k OFFSET 2) s \(rest)"
+    #expect(!session.lines("EXPLAIN \(query) LIMIT 3").contains { $0.contains("HashAggregate") })
+    #expect(session.lines("\(query) LIMIT 3") == Array(session.lines(query).prefix(4)))
+  }
+
   @Test func firstRowsAreNotWaitedFor() {
     let late = "(SELECT * FROM a WHERE 1 / (id - 1401) < 9 OR id > 0)"
     #expect(session.lines("SELECT id FROM b FULL JOIN \(late) a USING (id) ORDER BY id LIMIT 2") == ["id", "1", "2"])

@@ -214,6 +214,7 @@ extension DefinitionRunner {
       notice(.successfulCompletion, "drop cascades to trigger \(trigger.name) on table \(table.name)")
       try apply { $0.remove(.trigger(trigger)) }
     }
+    try unpublish(needing: column, of: table, cascade: cascade)
     try dropPolicies(reading: column, of: table, cascade: cascade)
     let referring = (catalog.referencing[table.id] ?? []).filter {
       ($0.key.referencedColumns + (catalog.index($0.key.referencedIndex)?.included ?? [])).contains(column.number)
