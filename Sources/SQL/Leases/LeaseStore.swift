@@ -42,25 +42,21 @@ package final class LeaseStore: Sendable {
   ///   - queue: the name for which others wait.
   ///   - isFirst: the caller has the place at the head of the queue.
   func acquire(
-    _ name: String, in queue: String, timeToLive: Int64, holder: String, now: Int64, isFirst: Bool, session: UInt64
+    _ name: String, in queue: String, timeToLive: Int64, holder: String, now: Int64, isFirst: Bool, session: SQLSession
   ) throws(SQLError) -> Attempt {
-    let transaction = try begin(session: session)
+    let transaction = try begin(session: session.id)
     defer { transaction.rollback() }
-    let old = try lockedLease(name, transaction, .update)
+    let old = try lockedLease(name, transaction, .update, beside: session)
     let left = old.map { clock.left(name, $0) } ?? 0
-    if left == 0 || holder.isEmpty || old?.holder != holder {
+    if left == 0 || holder.isEmpty || old?.names(holder) != true {
       if left > 0 { return .held(left) }
       if !isFirst, try !take(Lease.queueKey(queue), transaction) { return .queued }
     }
     guard try take(Lease.preparedKey(name), transaction) else { return .held(Self.preparedNanoseconds) }
     let token = (old?.token ?? 0) + 1
     let lease = Lease(token: token, timeToLive: timeToLive, acquired: now, isHeld: true, holder: holder)
-    let before = clock.start(of: name)
     clock.begin(name, token, at: clock.now)
-    do throws(SQLError) { try write(name, lease, now: now, session: session, transaction) } catch {
-      clock.restore(name, before)
-      throw error
-    }
+    try write(name, lease, now: now, session: session.id, transaction)
     clock.begin(name, token, at: clock.now)
     return .granted(Fence(name: name, token: token))
   }
@@ -74,14 +70,14 @@ package final class LeaseStore: Sendable {
   ) throws(SQLError) -> UInt64? {
     let old = try lockedLease(name, transaction, .update)
     let left = old.map { clock.left(name, $0) } ?? 0
-    if left == 0 || holder.isEmpty || old?.holder != holder {
+    if left == 0 || holder.isEmpty || old?.names(holder) != true {
       guard left == 0, try take(Lease.queueKey(name), transaction) else { return nil }
     }
     guard try take(Lease.preparedKey(name), transaction) else { return nil }
     let token = (old?.token ?? 0) + 1
     let lease = Lease(token: token, timeToLive: timeToLive, acquired: now, isHeld: true, holder: holder)
     try sqlErrors { () throws(TransactionError) in try transaction.put(Lease.key(name), lease.encoded) }
-    clock.claim(name, token, after: token - 1)
+    clock.begin(name, token, at: clock.now)
     return token
   }
 
@@ -100,19 +96,22 @@ package final class LeaseStore: Sendable {
   private static let preparedNanoseconds: UInt64 = 50_000_000
 
   /// False if somebody else has the lock.
-  private func take(_ key: [UInt8], _ transaction: Transaction) throws(SQLError) -> Bool {
+  private func take(_ key: [UInt8], _ transaction: Transaction, _ strength: LockStrength = .update) throws(SQLError)
+    -> Bool
+  {
     try sqlErrors { () throws(TransactionError) in
-      try transaction.lock(key, .update, .skipLocked) != .skipped
+      try transaction.lock(key, strength, .skipLocked) != .skipped
     }
   }
 
   /// Counts the lease's time from now on; false if the token is not the newest, or was given back.
-  func renew(_ name: String, _ token: UInt64, session: UInt64) throws(SQLError) -> Bool {
+  func renew(_ name: String, _ token: UInt64, session: SQLSession) throws(SQLError) -> Bool {
     // Before the snapshot is confirmed: whoever leads after this node began later than this.
     let now = clock.now
-    let transaction = try begin(session: session)
+    let transaction = try begin(session: session.id)
     defer { transaction.rollback() }
-    guard let lease = try lockedLease(name, transaction, .share), lease.token == token, lease.isHeld else {
+    guard let lease = try lockedLease(name, transaction, .share, beside: session), lease.token == token, lease.isHeld
+    else {
       return false
     }
     clock.begin(name, token, at: now)
@@ -120,14 +119,15 @@ package final class LeaseStore: Sendable {
   }
 
   /// Gives the lease back; false if the token is not the newest, or was given back before.
-  func release(_ name: String, _ token: UInt64, session: UInt64) throws(SQLError) -> Bool {
-    let transaction = try begin(session: session)
+  func release(_ name: String, _ token: UInt64, session: SQLSession) throws(SQLError) -> Bool {
+    let transaction = try begin(session: session.id)
     defer { transaction.rollback() }
-    guard var lease = try lockedLease(name, transaction, .update), lease.token == token, lease.isHeld else {
+    guard var lease = try lockedLease(name, transaction, .update, beside: session), lease.token == token, lease.isHeld
+    else {
       return false
     }
     lease.isHeld = false
-    try write(name, lease, now: EvaluationContext.clock(), session: session, transaction)
+    try write(name, lease, now: EvaluationContext.clock(), session: session.id, transaction)
     clock.tell()
     return true
   }
@@ -153,7 +153,7 @@ package final class LeaseStore: Sendable {
     for name in names {
       let bytes = try sqlErrors { () throws(TransactionError) in try transaction.get(Lease.key(name)) }
       guard let lease = try bytes.map({ (bytes) throws(SQLError) in try Lease(decoding: bytes) }) else { continue }
-      if lease.holder == holder, clock.left(name, lease) > 0 { return name }
+      if lease.names(holder), clock.left(name, lease) > 0 { return name }
     }
     return nil
   }
@@ -173,17 +173,40 @@ package final class LeaseStore: Sendable {
     return try bytes.map { (bytes) throws(SQLError) in try Lease(decoding: bytes) }
   }
 
+  /// The same in a transaction beside the session's, for which it must not wait.
+  private func lockedLease(
+    _ name: String, _ transaction: Transaction, _ strength: LockStrength, beside session: SQLSession
+  ) throws(SQLError) -> Lease? {
+    if try take(Lease.key(name), transaction, strength) { return try lockedLease(name, transaction, strength) }
+    if let own = session.transaction, (try? own.holds(Lease.key(name))) == true {
+      guard strength == .share else {
+        throw SQLError(
+          .objectNotInState, "the lease \"\(name)\" is locked by this transaction",
+          hint: "End the transaction first, or use synod_claim_lease() and synod_yield_lease().")
+      }
+      return try lockedLease(name, own, strength)
+    }
+    session.follow(transaction)
+    defer { if let own = session.transaction { session.follow(own) } }
+    try session.checkInterrupt()
+    return try lockedLease(name, transaction, strength)
+  }
+
   /// Makes sure that `fence` has the newest token of its name, and keeps it so until the transaction that is returned ends:
   /// when the commit that acts under it has its place in the log.
   ///
   /// It asks this node alone whether it is so. If another leads by now, the commit is refused for that.
-  func hold(_ fence: Fence, session: UInt64) throws(SQLError) -> Transaction {
-    var options = TransactionOptions(session: session)
+  func hold(_ fence: Fence, session: SQLSession) throws(SQLError) -> Transaction {
+    var options = TransactionOptions(session: session.id)
     options.givesWay = false
     options.isLocal = true
     let manager = self.manager
     let transaction = try sqlErrors { () throws(TransactionError) in try manager.begin(options) }
-    let lease = try lockedLease(fence.name, transaction, .share)
+    let lease: Lease?
+    do throws(SQLError) { lease = try lockedLease(fence.name, transaction, .share, beside: session) } catch {
+      transaction.rollback()
+      throw error
+    }
     guard let lease, lease.token == fence.token else {
       transaction.rollback()
       throw SQLError(
@@ -219,6 +242,10 @@ package final class LeaseStore: Sendable {
     }
     return result
   }
+}
+
+extension Lease {
+  fileprivate func names(_ other: String) -> Bool { holder.utf8.elementsEqual(other.utf8) }
 }
 
 extension SQLState {

@@ -42,10 +42,10 @@ extension SQLSession {
       return fence.name == name ? Int64(clamping: fence.token) : nil
     case .renew(let name, let token):
       try checkLeasing(name, inEtcd: .select)
-      return try database.leases.renew(name, UInt64(clamping: token), session: id) ? 1 : 0
+      return try database.leases.renew(name, UInt64(clamping: token), session: self) ? 1 : 0
     case .release(let name, let token):
       try checkLeasing(name)
-      return try database.leases.release(name, UInt64(clamping: token), session: id) ? 1 : 0
+      return try database.leases.release(name, UInt64(clamping: token), session: self) ? 1 : 0
     case .claim(let wish):
       try check(wish)
       guard let transaction else { return nil }
@@ -122,7 +122,7 @@ extension SQLSession {
     for name in names {
       let attempt = try database.leases.acquire(
         name, in: wish.name, timeToLive: wish.timeToLive, holder: wish.holder, now: EvaluationContext.clock(),
-        isFirst: isFirst, session: id)
+        isFirst: isFirst, session: self)
       guard case .held(let left) = attempt else { return attempt }
       least = min(least, left)
     }
@@ -196,7 +196,7 @@ extension SQLSession {
     }
     var held: [Transaction] = []
     do throws(SQLError) {
-      for fence in fences { held.append(try database.leases.hold(fence, session: id)) }
+      for fence in fences { held.append(try database.leases.hold(fence, session: self)) }
     } catch {
       for transaction in held { transaction.rollback() }
       throw error

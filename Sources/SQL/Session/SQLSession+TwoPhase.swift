@@ -114,7 +114,7 @@ extension SQLSession {
     }
     let isDurable = settings.frequent.isSynchronous
     let fence = try settings.frequent.fence.map { (text) throws(SQLError) in
-      try database.leases.hold(try Fence(text), session: id)
+      try database.leases.hold(try Fence(text), session: self)
     }
     defer { fence?.rollback() }
     if commits {

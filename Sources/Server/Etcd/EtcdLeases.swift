@@ -85,6 +85,9 @@ extension EtcdKeys {
   /// Grants leases with one commit; returns the revision for each that was granted. It is not where its number is taken, or its
   /// place is not to be had yet, which is then left.
   func grant(_ wishes: [EtcdLeaseWish]) async throws(WireReport) -> [Int64?] {
+    // Of several for one number only the first is tried.
+    var numbers: Set<Int64> = []
+    let tried = wishes.filter { numbers.insert($0.id).inserted }
     // Places that were given back, and as many new ones as are missing.
     let made = try await session.run(
       """
@@ -101,9 +104,9 @@ extension EtcdKeys {
         FROM unnest($1::bigint[], $2::bigint[]) WITH ORDINALITY AS wanted (id, ttl, number) JOIN chosen USING (number)
         WHERE NOT EXISTS (SELECT FROM etcd.lease l WHERE l.place = chosen.place)) taken
       WHERE token IS NOT NULL ON CONFLICT DO NOTHING RETURNING id
-      """, [.array(wishes.map(\.id)), .array(wishes.map(\.seconds)), .integer(Int64(wishes.count))])
-    let granted = Set(made.rows.indices.compactMap { made.integer($0, 0) })
-    return wishes.map { granted.contains($0.id) ? made.version ?? 0 : nil }
+      """, [.array(tried.map(\.id)), .array(tried.map(\.seconds)), .integer(Int64(tried.count))])
+    var granted = Set(made.rows.indices.compactMap { made.integer($0, 0) })
+    return wishes.map { granted.remove($0.id) != nil ? made.version ?? 0 : nil }
   }
 
   /// Lets leases begin again; returns the whole time of each, or 0 where it has ended, and the revision.

@@ -34,6 +34,36 @@ import Testing
     #expect(acquire(a, "1 minute") == "5")
   }
 
+  @Test func aTransactionDoesNotWaitForItself() throws {
+    let test = try TestSQL()
+    let a = test.session()
+    let claim = "BEGIN; SELECT synod_claim_lease('job', '1 minute', 'a')"
+    #expect(a.lines("\(claim); SELECT synod_renew_lease('job', 1)").last == "t")
+    #expect(a.lines("SET LOCAL synod.fence = 'job:1'; COMMIT").last == "COMMIT")
+    #expect(a.lines("\(claim); SELECT synod_release_lease('job', 2)").contains { $0.contains("55000") })
+    _ = a.lines("ROLLBACK")
+    let yield = "SELECT synod_yield_lease('job', 1); COMMIT"
+    #expect(a.lines("BEGIN; SET LOCAL synod.fence = 'job:2'; \(yield)").contains { $0.contains("SY002") })
+    #expect(a.lines("BEGIN; SET LOCAL synod.fence = 'job:1'; \(yield)").last == "COMMIT")
+    #expect(acquire(a, "1 minute") == "2")
+  }
+
+  /// One that was taken later ends later, however long the statements take: the list is made in the order of names.
+  @Test(arguments: [
+    "BEGIN; SELECT synod_claim_lease(U&'\\00e9', '1 hour', 'a') FROM generate_series(1, 3); ROLLBACK",
+    "SELECT synod_acquire_lease(U&'e\\0301', '1 hour', 'a') FROM generate_series(1, 3)",
+  ])
+  func nothingElseShortensALease(_ other: String) throws {
+    let test = try TestSQL()
+    let a = test.session()
+    _ = a.lines(
+      "SELECT pg_sleep(0.01); SELECT synod_acquire_lease(U&'\\00ff', '1 hour', 'a'), synod_acquire_lease(U&'\\00e9', '1 hour', 'a')"
+    )
+    _ = a.lines(other)
+    let left = "max(remaining_seconds) FILTER (WHERE name ="
+    #expect(a.lines("SELECT \(left) U&'\\00e9') >= \(left) U&'\\00ff') FROM synod_leases").last == "t")
+  }
+
   /// One that is claimed comes with its transaction, and leaves nothing behind where that is rolled back.
   @Test func aClaimedLeaseComesWithItsTransaction() throws {
     let test = try TestSQL()
