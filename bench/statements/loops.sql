@@ -89,3 +89,7 @@ SELECT making_tables();
 
 -- 27 FOR over an order of time, left at once
 SELECT leaving_early();
+
+-- 28 quotients of numerics, computed with and rounded
+SELECT sum(round(x * y, 2)), sum(trunc(x / 3, 4)), sum(floor(x)), sum(x::int), sum((y * 100)::numeric(38, 18)), max(y::text)
+FROM (SELECT id / 7.0 AS x, total / 9973 AS y FROM receipt OFFSET 0) s;

@@ -26,14 +26,10 @@ extension FunctionRegistry {
   }
 
   private mutating func addNumericMath() {
-    scalar("ceil", [.numeric], .numeric) { (a, c) throws(SQLError) in
-      a[0].numericSpecial != nil ? a[0] : Numeric.make(NumericVariable(a[0]).ceiling, c.arena)
-    }
-    scalar("ceiling", [.numeric], .numeric) { (a, c) throws(SQLError) in
-      a[0].numericSpecial != nil ? a[0] : Numeric.make(NumericVariable(a[0]).ceiling, c.arena)
-    }
-    scalar("floor", [.numeric], .numeric) { (a, c) throws(SQLError) in
-      a[0].numericSpecial != nil ? a[0] : Numeric.make(NumericVariable(a[0]).floor, c.arena)
+    for (name, direction) in [("ceil", 1), ("ceiling", 1), ("floor", -1)] {
+      scalar(name, [.numeric], .numeric) { (a, c) throws(SQLError) in
+        try Numeric.integer(a[0], toward: direction, c.arena)
+      }
     }
     scalar("round", [.numeric], .numeric) { (a, c) throws(SQLError) in try Numeric.round(a[0], 0, c.arena) }
     scalar("round", [.numeric, .int4], .numeric) { (a, c) throws(SQLError) in

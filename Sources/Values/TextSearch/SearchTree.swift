@@ -22,14 +22,11 @@ struct SearchTree {
     if node.isBinary { operands.append(try SearchTree(query, at: node.left)) }
   }
 
-  private init(_ node: SearchQuery.Node, _ operands: [SearchTree]) {
-    self.node = node
-    self.operands = operands
-    checksum = 0
+  /// The tree as a query: each operator before its operands, of which it has two at most.
+  private func append(to nodes: inout [SearchQuery.Node]) {
+    nodes += repeatElement(node, count: max(1, operands.count - 1))
+    for operand in operands.prefix(2) + operands.dropFirst(2).reversed() { operand.append(to: &nodes) }
   }
-
-  /// The tree as a query: each operator before its operands.
-  var nodes: [SearchQuery.Node] { [node] + operands.flatMap(\.nodes) }
 
   // MARK: Order
 
@@ -75,15 +72,6 @@ struct SearchTree {
     if node.kind == .and || node.kind == .or { operands.sort { $0.compare($1) < 0 } }
   }
 
-  /// With no more than two operands each.
-  private mutating func divide() {
-    for place in operands.indices { operands[place].divide() }
-    while operands.count > 2 {
-      let last = operands.removeLast()
-      operands = [SearchTree(node, Array(operands[..<2])), last] + operands[2...]
-    }
-  }
-
   /// The query with `new` where `old` was; an empty one takes it out.
   static func rewrite(
     _ query: SearchQuery, _ old: SearchQuery, _ new: SearchQuery
@@ -95,9 +83,10 @@ struct SearchTree {
     wanted.normalize()
     var replacement = new.isEmpty ? nil : try SearchTree(new)
     replacement?.isNew = true
-    guard var result = tree.replacing(wanted, by: replacement) else { return try SearchQuery([]) }
-    result.divide()
-    return try SearchQuery(result.nodes)
+    guard let result = tree.replacing(wanted, by: replacement) else { return try SearchQuery([]) }
+    var nodes: [SearchQuery.Node] = []
+    result.append(to: &nodes)
+    return try SearchQuery(nodes)
   }
 
   private func replacing(_ old: SearchTree, by new: SearchTree?) -> SearchTree? {

@@ -182,6 +182,62 @@ internal import Syntax
       displayScale: displayScale + factor.displayScale)
   }
 
+  /// With more digits a statement must be able to end meanwhile.
+  private static let mostDigits = 48
+
+  /// The product, column by column.
+  func times(_ other: LongNumeric, _ arena: Arena) throws(SQLError) -> Value? {
+    let (length, scale) = (count + other.count, displayScale + other.displayScale)
+    guard length <= Self.mostDigits, scale <= NumericVariable.maximumDisplayScale else { return nil }
+    let start = unsafe Self.room(length, arena)
+    var sum = 0
+    for place in (0..<length).reversed() {
+      for own in max(0, place - other.count)..<min(count, place) {
+        sum &+= digit(own) &* other.digit(place &- 1 &- own)
+      }
+      unsafe Self.store(UInt32(sum % 10_000), start, place)
+      sum /= 10_000
+    }
+    return unsafe try Self.made(
+      start, count: length, weight: weight + other.weight + 1, isNegative: isNegative != other.isNegative,
+      displayScale: scale)
+  }
+
+  var leading: NumericVariable.Leading { (digit(0), weight, displayScale) }
+
+  /// The quotient by a number of up to 32 decimals, rounded to the nearest or cut.
+  func divided(by other: LongNumeric, scale: Int, isCut: Bool, _ arena: Arena) throws(SQLError) -> Value? {
+    let top = weight - other.bottom
+    // With a decimal beyond the scale, which decides the rounding.
+    let length = top + scale / 4 + 2
+    guard other.count <= 8, 1...Self.mostDigits ~= length else { return nil }
+    let divisor = (0..<other.count).reduce(UInt128(0)) { $0 &* 10_000 &+ UInt128(other.digit($1)) }
+    let start = unsafe Self.room(length, arena)
+    var rest: UInt128 = 0
+    for place in 0..<length {
+      rest = rest &* 10_000 &+ UInt128(digit(place))
+      let quotient = rest < divisor ? 0 : UInt64(exactly: rest).map { UInt128($0 / UInt64(divisor)) } ?? rest / divisor
+      rest &-= quotient &* divisor
+      unsafe Self.store(UInt32(truncatingIfNeeded: quotient), start, place)
+    }
+    let unrounded = unsafe LongNumeric(
+      Bytes(start: start - Self.headSize, count: Self.headSize + 2 * length),
+      isNegative: isNegative != other.isNegative, weight: top, displayScale: scale)
+    return try unrounded.rounded(to: scale, isCut: isCut, arena)
+  }
+
+  /// Of one that has the large form.
+  func negated(_ arena: Arena) -> Value {
+    let copy = arena.copy(bytes)
+    unsafe UnsafeMutableRawPointer(mutating: copy.start).storeBytes(of: isNegative ? 0x40 : 0x41, as: UInt8.self)
+    return Value(packedNumeric: copy)
+  }
+
+  /// Its digits up to so many decimals, as an integer; nil where that is no word.
+  func scaled(by decimals: Int) -> Int64? {
+    Numeric.smallMagnitude(weight: weight, scale: decimals, digit: digit).map { isNegative ? -$0 : $0 }
+  }
+
   /// The sum, or the difference where the signs are not the same.
   func plus(_ other: LongNumeric, isSubtracted: Bool, _ arena: Arena) throws(SQLError) -> Value? {
     let isOtherNegative = other.isNegative != isSubtracted
@@ -214,8 +270,8 @@ internal import Syntax
       displayScale: max(displayScale, other.displayScale))
   }
 
-  /// Rounded half away from zero to `scale` decimals.
-  func rounded(to scale: Int, _ arena: Arena) throws(SQLError) -> Value? {
+  /// Rounded half away from zero to `scale` decimals, or cut there.
+  func rounded(to scale: Int, isCut: Bool = false, _ arena: Arena) throws(SQLError) -> Value? {
     // Decimals that are kept, from the first of the first digit.
     let kept = (weight + 1) * 4 + scale
     guard scale >= 0, kept > 0 else { return nil }
@@ -228,7 +284,7 @@ internal import Syntax
       let last = digit(length - 1)
       let extra = last % power
       let isUp = power == 1 ? digit(length) >= 5000 : extra >= power / 2
-      var carry = isUp ? power : 0
+      var carry = isUp && !isCut ? power : 0
       var digit = last - extra
       var index = length - 1
       while true {

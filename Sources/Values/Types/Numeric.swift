@@ -86,7 +86,7 @@ package enum Numeric {
     .map { variable.isNegative ? -$0 : $0 }
   }
 
-  /// The mantissa of a number's digits, if it belongs in the small form. Digits below the scale cannot be: every operation rounds.
+  /// The mantissa of a number's digits, if it belongs in the small form. Digits below the scale are left out.
   @inline(__always)
   static func smallMagnitude(weight: Int, scale: Int, digit: (Int) -> Int) -> Int64? {
     guard scale <= 18, 4 * weight + scale <= 18 else { return nil }
@@ -164,6 +164,9 @@ package enum Numeric {
     }
     if let product = try LongNumeric(a)?.times(b, arena) { return product }
     if let product = try LongNumeric(b)?.times(a, arena) { return product }
+    if let x = LongNumeric(a, arena), let y = LongNumeric(b, arena), let product = try x.times(y, arena) {
+      return product
+    }
     let (x, y) = (NumericVariable(a), NumericVariable(b))
     if !x.isZero, !y.isZero, x.weight + y.weight > NumericVariable.maximumWeight + 1 {
       throw NumericVariable.overflow()
@@ -184,6 +187,12 @@ package enum Numeric {
       return a.numericSpecial == nil ? Value(mantissa: 0, scale: 0) : .numericNaN
     }
     if a.isFiniteSmallNumeric, b.isFiniteSmallNumeric, let quotient = smallQuotient(a, b, arena) { return quotient }
+    if let x = LongNumeric(a, arena), let y = LongNumeric(b, arena),
+      let quotient = try x.divided(
+        by: y, scale: NumericVariable.divisionScale(x.leading, y.leading), isCut: false, arena)
+    {
+      return quotient
+    }
     let y = NumericVariable(b)
     guard !y.isZero else { throw SQLError(.divisionByZero, "division by zero") }
     let x = NumericVariable(a)
@@ -226,9 +235,15 @@ package enum Numeric {
       let quotient = try divide(a, b, arena)
       return quotient
     }
+    if let quotient = try longIntegerQuotient(a, b, arena) { return quotient }
     let y = NumericVariable(b)
     guard !y.isZero else { throw SQLError(.divisionByZero, "division by zero") }
     return try checked(try NumericVariable.divide(NumericVariable(a), y, scale: 0, rounding: false), arena)
+  }
+
+  private static func longIntegerQuotient(_ a: Value, _ b: Value, _ arena: Arena) throws(SQLError) -> Value? {
+    guard let x = LongNumeric(a, arena), let y = LongNumeric(b, arena) else { return nil }
+    return try x.divided(by: y, scale: 0, isCut: true, arena)
   }
 
   package static func remainder(_ a: Value, _ b: Value, _ arena: Arena) throws(SQLError) -> Value {
@@ -241,6 +256,9 @@ package enum Numeric {
       if x == .nan { return .numericNaN }
       if b.numericSpecial == nil, sign(b) == 0 { throw SQLError(.divisionByZero, "division by zero") }
       return a.numericSpecial == nil ? a : .numericNaN
+    }
+    if let quotient = try longIntegerQuotient(a, b, arena) {
+      return try subtract(a, multiply(b, quotient, arena), arena)
     }
     let y = NumericVariable(b)
     guard !y.isZero else { throw SQLError(.divisionByZero, "division by zero") }
@@ -255,7 +273,7 @@ package enum Numeric {
     case nil: break
     }
     if a.kind == .numeric { return Value(mantissa: -a.mantissa, scale: a.displayScale) }
-    return make(-NumericVariable(a), arena)
+    return LongNumeric(a)?.negated(arena) ?? a
   }
 
   package static func absolute(_ a: Value, _ arena: Arena) -> Value { sign(a) < 0 ? negate(a, arena) : a }
@@ -335,14 +353,8 @@ package enum Numeric {
       return overflow ? (mantissa < 0 ? .min : .max) : result
     }
     if let special = value.numericSpecial { return special == .negativeInfinity ? .min : .max }
-    let variable = NumericVariable(value)
-    guard variable.weight <= 4 else { return variable.isNegative ? .min : .max }
-    var magnitude: Int128 = 0
-    for place in stride(from: variable.weight, through: -1, by: -1) {
-      let index = variable.weight - place
-      magnitude = magnitude * 10_000 + (index < variable.digits.count ? Int128(variable.digits[index]) : 0)
-    }
-    return Int64(clamping: variable.isNegative ? -magnitude : magnitude)
+    guard let long = LongNumeric(value) else { return 0 }
+    return long.scaled(by: 4) ?? (long.isNegative ? .min : .max)
   }
 
   /// Whether `orderPrefix` leaves out no digit behind the point.
@@ -404,14 +416,29 @@ package enum Numeric {
     {
       return Value(mantissa: wider, scale: bounded)
     }
-    if let rounded = try LongNumeric(a)?.rounded(to: bounded, arena) { return rounded }
+    if let rounded = try LongNumeric(a, arena)?.rounded(to: bounded, arena) { return rounded }
     return try checked(NumericVariable(a).rounded(to: bounded), arena)
   }
 
   package static func truncate(_ a: Value, _ scale: Int, _ arena: Arena) throws(SQLError) -> Value {
     if a.numericSpecial != nil { return a }
     let bounded = min(max(scale, -NumericVariable.maximumResultScale * 70), NumericVariable.maximumDisplayScale)
+    if a.kind == .numeric, 0...a.displayScale ~= bounded {
+      return Value(mantissa: a.mantissa / powers64[a.displayScale - bounded], scale: bounded)
+    }
+    if let cut = try LongNumeric(a, arena)?.rounded(to: bounded, isCut: true, arena) { return cut }
     return try checked(NumericVariable(a).truncated(to: bounded), arena)
+  }
+
+  /// The next integer in a direction: -1 is floor, 1 ceiling.
+  static func integer(_ a: Value, toward direction: Int, _ arena: Arena) throws(SQLError) -> Value {
+    if a.numericSpecial != nil { return a }
+    let cut =
+      if let whole = LongNumeric(a)?.scaled(by: 0) { Value(mantissa: whole, scale: 0) } else {
+        try truncate(a, 0, arena)
+      }
+    return sign(a) == direction && compare(a, cut) != 0
+      ? try add(cut, Value(mantissa: Int64(direction), scale: 0), arena) : cut
   }
 
   /// The rounded integer; nil when it does not fit or the number is special.
@@ -423,6 +450,7 @@ package enum Numeric {
       let rest = (a.mantissa % divisor).magnitude
       return a.mantissa / divisor + (rest >= divisor.magnitude / 2 ? Int64(a.mantissa.signum()) : 0)
     }
+    if let tenths = LongNumeric(a)?.scaled(by: 1) { return int64(Value(mantissa: tenths, scale: 1)) }
     return NumericVariable(a).int64
   }
 
@@ -490,10 +518,9 @@ package enum Numeric {
     if rounded.kind == .numeric, scale >= 0 {
       if precision > 18 || rounded.mantissa.magnitude < powers64[precision].magnitude { return rounded }
     } else {
-      let variable = NumericVariable(rounded)
-      if variable.isZero { return rounded }
+      guard let long = LongNumeric(rounded, arena) else { return rounded }
       // Decimal digits before the point.
-      let before = variable.weight * 4 + String(variable.digits[0]).utf8.count
+      let before = long.weight * 4 + (0..<4).count { long.digit(0) >= powers64[$0] }
       if before <= precision - scale { return rounded }
     }
     let bound = precision - scale

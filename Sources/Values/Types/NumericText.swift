@@ -143,26 +143,35 @@ package enum NumericText {
       }
       return
     }
-    write(NumericVariable(value), into: &buffer)
+    guard let long = LongNumeric(value) else { return write(NumericVariable(value), into: &buffer) }
+    write(isNegative: long.isNegative, weight: long.weight, scale: long.displayScale, into: &buffer) {
+      long.digit(long.weight - $0)
+    }
   }
 
   static func write(_ variable: NumericVariable, into buffer: inout ByteBuffer) {
-    if variable.isNegative { buffer.append(UInt8(ascii: "-")) }
-    if variable.weight < 0 || variable.isZero {
-      buffer.append(UInt8(ascii: "0"))
-    } else {
-      for w in stride(from: variable.weight, through: 0, by: -1) {
-        buffer.append(decimal: UInt64(variable.digit(atWeight: w)), minimumDigits: w == variable.weight ? 1 : 4)
-      }
+    write(
+      isNegative: variable.isNegative, weight: variable.isZero ? 0 : variable.weight, scale: variable.displayScale,
+      into: &buffer, variable.digit(atWeight:))
+  }
+
+  /// - Parameter digit: the one of a weight.
+  @inline(__always)
+  private static func write(
+    isNegative: Bool, weight: Int, scale: Int, into buffer: inout ByteBuffer, _ digit: (Int) -> Int
+  ) {
+    func decimals(_ weight: Int) -> UInt32 {
+      let all = UInt32(truncatingIfNeeded: digit(weight))
+      let (first, second, third, fourth) = (all / 1000 % 10, all / 100 % 10, all / 10 % 10, all % 10)
+      return 0x3030_3030 | first << 24 | second << 16 | third << 8 | fourth
     }
-    guard variable.displayScale > 0 else { return }
+    if isNegative { buffer.append(UInt8(ascii: "-")) }
+    buffer.append(decimal: UInt64(digit(max(weight, 0))))
+    for place in stride(from: weight - 1, through: 0, by: -1) { buffer.append(big: decimals(place)) }
+    guard scale > 0 else { return }
     buffer.append(UInt8(ascii: "."))
-    let start = buffer.count
-    var w = -1
-    while buffer.count - start < variable.displayScale {
-      buffer.append(decimal: UInt64(variable.digit(atWeight: w)), minimumDigits: 4)
-      w -= 1
-    }
-    buffer.truncate(to: start + variable.displayScale)
+    let end = buffer.count + scale
+    for place in 1...(scale + 3) / 4 { buffer.append(big: decimals(-place)) }
+    buffer.truncate(to: end)
   }
 }

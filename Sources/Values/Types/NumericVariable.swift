@@ -354,14 +354,6 @@ struct NumericVariable: Sendable {
     copy.truncate(to: scale)
     return copy
   }
-  var floor: NumericVariable {
-    let whole = truncated(to: 0)
-    return isNegative && NumericVariable.compare(whole, self) != 0 ? whole - .one : whole
-  }
-  var ceiling: NumericVariable {
-    let whole = truncated(to: 0)
-    return !isNegative && NumericVariable.compare(whole, self) != 0 ? whole + .one : whole
-  }
   var isInteger: Bool { digits.count <= weight + 1 }
 
   // MARK: Division

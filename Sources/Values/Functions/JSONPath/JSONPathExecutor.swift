@@ -48,6 +48,17 @@ struct JSONPathExecutor {
     }
   }
 
+  /// Before whatever recurses.
+  private mutating func descend() throws(SQLError) {
+    if StackGuard.isLow {
+      fatal =
+        fatal
+        ?? SQLError(
+          .tooComplex, "stack depth limit exceeded", hint: "The jsonpath or the document is nested too deeply.")
+    }
+    try spend()
+  }
+
   mutating func run(onlyExistence: Bool) throws(SQLError) {
     do throws(SQLError) { try items(path.root, root, onlyExistence: onlyExistence && isLax) } catch {
       throw fatal ?? error
@@ -101,7 +112,7 @@ struct JSONPathExecutor {
   private mutating func items(
     _ expression: JSONPath.Expression, _ current: JSONItem, onlyExistence: Bool = false
   ) throws(SQLError) {
-    try spend()
+    try descend()
     switch expression {
     case .root: found.append(root)
     case .current: found.append(current)
@@ -157,9 +168,12 @@ struct JSONPathExecutor {
   }
 
   private static func passesLevels(_ expression: JSONPath.Expression) -> Bool {
-    guard case .accessed(let base, let step) = expression else { return false }
-    if case .anyLevel = step { return true }
-    return passesLevels(base)
+    var expression = expression
+    while case .accessed(let base, let step) = expression {
+      if case .anyLevel = step { return true }
+      expression = base
+    }
+    return false
   }
 
   /// Where the items of an operand are on the stack; none are left there if it fails.
@@ -271,6 +285,7 @@ struct JSONPathExecutor {
   private mutating func collect(_ item: JSONItem, level: Int, from: Int?, to: Int?) throws(SQLError) {
     if let to, level > to { return }
     guard level <= JSONText.depthLimit else { throw JSONText.tooDeep() }
+    try descend()
     var cursor = item.cursor
     while try advance(&cursor) {
       let child = JSONItem(cursor.value)
@@ -345,11 +360,7 @@ struct JSONPathExecutor {
       guard item.kind == .number else { throw refusal("22036", "a numeric value") }
       let value = try number(item)
       if method == .abs { return add(Numeric.absolute(value, arena)) }
-      // Toward the side that the method names: the whole part, and one more where something was cut off on that side.
-      let whole = try Numeric.truncate(value, 0, arena)
-      let side: Int64 = method == .ceiling ? 1 : -1
-      let isCut = Numeric.compare(value, whole) == side
-      add(isCut ? try Numeric.add(whole, Value(mantissa: side, scale: 0), arena) : whole)
+      add(try Numeric.integer(value, toward: method == .ceiling ? 1 : -1, arena))
     }
   }
 
@@ -378,6 +389,7 @@ struct JSONPathExecutor {
   // MARK: Predicates
 
   private mutating func truth(_ expression: JSONPath.Expression, _ current: JSONItem) -> Truth {
+    do { try descend() } catch { return .unknown }
     let start = found.count
     defer { cut(to: start) }
     switch expression {

@@ -33,7 +33,15 @@ extension FunctionRegistry {
       for item in found {
         if buffer.count > 1 { buffer.appendSeparator(",") }
         try TextFunctions.checkLength(buffer.count + item.text.count)
-        buffer.append(item.json(c.arena))
+        let text = item.json(c.arena)
+        // The array is one level more.
+        if text.count > JSONText.depthLimit,
+          text.count(where: { $0 | 0x20 == UInt8(ascii: "{") }) >= JSONText.depthLimit - 1
+        {
+          var reader = JSONReader(text, isBinary: true)
+          try reader.pass(1)
+        }
+        buffer.append(text)
       }
       buffer.append(UInt8(ascii: "]"))
       return Value(buffer.copied(into: c.arena))
