@@ -405,6 +405,8 @@ import Testing
     #expect(try etcd.numbers("SELECT count(*), count(DISTINCT place) FROM etcd.lease") == [41, 41])
     let signs = try await all("lease/keepalive", granted.prefix(40).map { ["ID": $0["ID"] ?? ""] } + [["ID": "8"]])
     #expect(signs.map { $0["TTL"] } == granted.prefix(40).map { $0["TTL"] } + [nil])
+    let rivals = try await all("lease/grant", (0..<24).map { ["TTL": "3600", "ID": "\(21 + $0 % 3)"] })
+    #expect(rivals.compactMap { $0["ID"] }.sorted() == ["21", "22", "23"])
   }
 
   /// Names of leases are kept for ever: there are as many as there were leases at one time.

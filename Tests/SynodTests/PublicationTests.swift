@@ -73,8 +73,12 @@ import Testing
       CREATE FUNCTION f(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 > 1; END';
       CREATE PUBLICATION p FOR TABLE t WHERE (id > 1 AND exist(hstore(a, b), a))
       """)
-    #expect(refusal("CREATE PUBLICATION q FOR TABLE t WHERE (f(id))").contains("invalid publication WHERE"))
-    #expect(refusal("ALTER TABLE t ALTER id TYPE text").contains("used by a publication"))
+    for filter in ["f(id)", "a = current_setting('app.tenant', true)", "id = pg_backend_pid()"] {
+      #expect(
+        refusal("CREATE PUBLICATION q FOR TABLE t WHERE (\(filter))").contains("invalid publication WHERE"), "\(filter)"
+      )
+    }
+    #expect(refusal("ALTER TABLE t ALTER id TYPE text").contains("operator does not exist"))
     try database.execute("ALTER TABLE t ALTER id TYPE bigint")
     #expect(try sent(by: "p") == ["a2", "b2"])
   }

@@ -69,6 +69,7 @@ struct PublishedTable {
     let own = filters.filter { !$0.operations.isDisjoint(with: operation) }
     let buffer = ValueBuffer(row.count)
     for place in row.indices { buffer[place] = row[place].value(in: context.arena) }
+    // Where no publication that decides has the operation, their filters hold all the same.
     for filter in own.isEmpty ? filters : own {
       guard let condition = filter.condition else { return true }
       let result = try condition.value(buffer.frame, &context)

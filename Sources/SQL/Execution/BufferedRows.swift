@@ -104,7 +104,7 @@ internal import Values
     var hash = UInt64(group)
     for index in 0..<argumentCount { hash = ValueOrder.mix(hash ^ orders[index + 1].order.hashWithNull(row[index])) }
     let short = UInt32(truncatingIfNeeded: hash)
-    guard distinct.first(short, where: isEqualToRow) == nil else { return false }
+    guard distinct.first(short, where: { isEqualToRow($0) }) == nil else { return false }
     distinct.append(short)
     return true
   }

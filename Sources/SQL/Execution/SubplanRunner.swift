@@ -249,7 +249,7 @@ final class SubplanRunner {
     _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments,
     _ context: inout EvaluationContext
   ) throws(SQLError) -> Value {
-    guard let list else { return Value(all) }
+    guard list?.count != 0, let list else { return Value(all) }
     var sawNull = false
     for row in 0..<list.count {
       try context.stop.check()

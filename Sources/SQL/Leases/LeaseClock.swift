@@ -51,6 +51,12 @@ final class LeaseClock: Sendable {
     }
   }
 
+  /// The same from now on for a new token, by who has the lease's lock: higher ones have come to nothing.
+  func grant(_ name: String, _ token: UInt64) {
+    state.withLock { $0.starts[Array(name.utf8)]?.newest.removeAll { $0.token > token } }
+    begin(name, token, at: now)
+  }
+
   /// How long a lease still holds, in nanoseconds; 0: it does not.
   func left(_ name: String, _ lease: Lease) -> UInt64 {
     guard lease.isHeld else { return 0 }

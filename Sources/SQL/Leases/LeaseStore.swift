@@ -55,7 +55,7 @@ package final class LeaseStore: Sendable {
     guard try take(Lease.preparedKey(name), transaction) else { return .held(Self.preparedNanoseconds) }
     let token = (old?.token ?? 0) + 1
     let lease = Lease(token: token, timeToLive: timeToLive, acquired: now, isHeld: true, holder: holder)
-    clock.begin(name, token, at: clock.now)
+    clock.grant(name, token)
     try write(name, lease, now: now, session: session.id, transaction)
     clock.begin(name, token, at: clock.now)
     return .granted(Fence(name: name, token: token))
@@ -77,7 +77,7 @@ package final class LeaseStore: Sendable {
     let token = (old?.token ?? 0) + 1
     let lease = Lease(token: token, timeToLive: timeToLive, acquired: now, isHeld: true, holder: holder)
     try sqlErrors { () throws(TransactionError) in try transaction.put(Lease.key(name), lease.encoded) }
-    clock.begin(name, token, at: clock.now)
+    clock.grant(name, token)
     return token
   }
 

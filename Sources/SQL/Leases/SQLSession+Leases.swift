@@ -176,6 +176,13 @@ extension SQLSession {
   func keepFences(_ transaction: Transaction) throws(SQLError) {
     guard transaction.hasWrites else { return }
     for fence in try fences() {
+      // Who ends it under that token would wait for it.
+      guard try !sqlErrors({ () throws(TransactionError) in try transaction.holds(Lease.key(fence.name)) }) else {
+        throw SQLError(
+          .objectNotInState,
+          "cannot PREPARE a transaction that claims or yields the lease \"\(fence.name)\" under which it acts",
+          hint: "Do that in a transaction of its own.")
+      }
       try sqlErrors { () throws(TransactionError) in
         _ = try transaction.lock(Lease.preparedKey(fence.name), .share, .wait)
       }

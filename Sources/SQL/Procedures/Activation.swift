@@ -59,7 +59,7 @@ final class Activation {
 
   private func lend() {
     unsafe evaluator.context.setParameters(values.pointer, count: values.count)
-    unsafe evaluator.context.variables = memory
+    unsafe evaluator.context.variables = Uncounted(memory)
   }
 
   /// Makes ready for a call.

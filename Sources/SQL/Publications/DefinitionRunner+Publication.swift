@@ -207,22 +207,28 @@ extension DefinitionRunner {
     let (stored, catalog) = (binder.stored(condition), try catalog())
     // A slot goes by the filter of each transaction's time: one that fails would hold it up for good.
     let filter = try catalog.rowFilter(stored, table, session.database.registry)
-    guard !filter.callsRoutine(where: { catalog.callable(ObjectID($0.routine))?.descriptor.extensionFunction == nil })
-    else {
+    let callsUsers = filter.callsRoutine { catalog.callable(ObjectID($0.routine))?.descriptor.extensionFunction == nil }
+    guard !callsUsers, !filter.contains(needsSession) else {
       throw SQLError(
-        .featureNotSupported, "invalid publication WHERE expression", detail: "User-defined functions are not allowed.",
+        .featureNotSupported, "invalid publication WHERE expression",
+        detail: "User-defined functions, and those that ask the session, are not allowed.",
         hint: "Keep the function's result in a column, and test that.")
     }
     return stored
   }
 
-  // MARK: Columns that go or change
-
-  private func publications(of table: TableDescriptor, where isMeant: (PublicationDescriptor.Member) -> Bool)
-    throws(SQLError) -> [PublicationDescriptor]
-  {
-    try catalog().publications.filter { $0.members.contains { $0.table == table.id && isMeant($0) } }
+  /// As far as that shows without a row.
+  private func needsSession(_ part: TypedExpression) -> Bool {
+    guard case .call(let function, _) = part.node, function.volatility != .immutable else { return false }
+    // It may say null instead of failing.
+    if function.name == "current_setting" { return true }
+    guard !part.contains(\.isColumn) else { return false }
+    var context = EvaluationContext(arena: Arena(), format: session.textFormat)
+    let row = ValueBuffer(0)
+    return (try? CompiledExpression(part).value(row.frame, &context)) == nil
   }
+
+  // MARK: Columns that go
 
   private func isFiltered(
     _ member: PublicationDescriptor.Member, by column: ColumnDescriptor, of table: TableDescriptor
@@ -233,11 +239,11 @@ extension DefinitionRunner {
 
   /// Takes the table out of the publications that filter by a column, or list no other.
   func unpublish(needing column: ColumnDescriptor, of table: TableDescriptor, cascade: Bool) throws(SQLError) {
-    let needing = try publications(of: table) { member in
-      isFiltered(member, by: column, of: table)
-        || member.columns.filter { !table.column($0).isDropped } == [column.number]
-    }
-    for var publication in needing {
+    for var publication in try catalog().publications {
+      guard let member = publication.members.first(where: { $0.table == table.id }),
+        isFiltered(member, by: column, of: table)
+          || member.columns.filter({ !table.column($0).isDropped }) == [column.number]
+      else { continue }
       guard cascade else {
         throw SQLError(
           .dependentObjects,
@@ -251,22 +257,6 @@ extension DefinitionRunner {
       publication.members.removeAll { $0.table == table.id }
       try put(.publication(publication))
     }
-  }
-
-  /// After a column has got another type.
-  func checkRowFilters(of table: TableDescriptor, before: CatalogSnapshot) throws(SQLError) {
-    let (now, registry) = (try catalog(), session.database.registry)
-    func isValid(_ condition: StoredExpression, in catalog: CatalogSnapshot) -> Bool {
-      catalog.tables[table.id].flatMap { try? catalog.rowFilter(condition, $0, registry) } != nil
-    }
-    let broken = try publications(of: table) {
-      $0.condition.map { isValid($0, in: before) && !isValid($0, in: now) } ?? false
-    }
-    guard let publication = broken.first else { return }
-    throw SQLError(
-      .featureNotSupported, "cannot alter type of a column used by a publication WHERE clause",
-      detail: "The condition of publication \(publication.name) does not suit the new type.",
-      hint: "Change the publication first.")
   }
 
   // MARK: Options

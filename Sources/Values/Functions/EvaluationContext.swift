@@ -68,7 +68,7 @@ package struct TextFormat: Sendable {
   /// What ends the statement: looked at before every call of a function.
   package var stop: StopView
   /// Where the variables that a computation writes keep their bytes; kept alive by whoever has them.
-  @unsafe package unowned(unsafe) var variables: VariableMemory?
+  @unsafe package var variables: Uncounted<VariableMemory>?
 
   /// Registers of the expressions that are being evaluated.
   private let frames: FrameStack
@@ -123,7 +123,7 @@ package struct TextFormat: Sendable {
   }
 
   @inline(__always) var variableMemory: Uncounted<VariableMemory> {
-    guard let variables = unsafe variables.uncounted else { preconditionFailure("a function has variables") }
+    guard let variables = unsafe variables else { preconditionFailure("a function has variables") }
     return unsafe variables
   }
 

@@ -328,7 +328,7 @@ package final class RowLayout: Sendable {
     guard bytes.count >= 3, bytes[0] & 0xcf == 1 | flag else { throw RowView.damagedHeader(bytes) }
     let flags = bytes[0]
     let n = Int(bytes.load(1, as: UInt16.self))
-    guard n < layout.fixedPrefix.count else { throw RowView.damagedHeader(bytes) }
+    guard n <= layout.columns.count else { throw RowView.damagedHeader(bytes) }
     self.bytes = bytes
     stored = n
     let hasNull = flags & 0x10 != 0

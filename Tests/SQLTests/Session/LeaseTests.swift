@@ -42,6 +42,10 @@ import Testing
     #expect(a.lines("SET LOCAL synod.fence = 'job:1'; COMMIT").last == "COMMIT")
     #expect(a.lines("\(claim); SELECT synod_release_lease('job', 2)").contains { $0.contains("55000") })
     _ = a.lines("ROLLBACK")
+    #expect(
+      a.lines("\(claim); SET LOCAL synod.fence = 'job:2'; PREPARE TRANSACTION 'x'").contains {
+        $0.contains("claims or yields")
+      })
     let yield = "SELECT synod_yield_lease('job', 1); COMMIT"
     #expect(a.lines("BEGIN; SET LOCAL synod.fence = 'job:2'; \(yield)").contains { $0.contains("SY002") })
     #expect(a.lines("BEGIN; SET LOCAL synod.fence = 'job:1'; \(yield)").last == "COMMIT")

@@ -42,9 +42,7 @@ extension DefinitionRunner {
           isWidening: value.isPlainCast(of: column) && type.widens(column.type),
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
-    let before = try catalog()
     rewritten[id] = try write(changes, table)
-    try checkRowFilters(of: table, before: before)
     try recollate(actions, id)
   }
 
