@@ -43,7 +43,9 @@ import Testing
     #expect(a.lines("\(claim); SELECT synod_release_lease('job', 2)").contains { $0.contains("55000") })
     _ = a.lines("ROLLBACK")
     #expect(
-      a.lines("\(claim); SET LOCAL synod.fence = 'job:2'; PREPARE TRANSACTION 'x'").contains {
+      a.lines(
+        "BEGIN; SELECT synod_yield_lease('job', 9); CREATE TABLE t (); SET LOCAL synod.fence = 'job:1'; PREPARE TRANSACTION 'x'"
+      ).contains {
         $0.contains("claims or yields")
       })
     let yield = "SELECT synod_yield_lease('job', 1); COMMIT"
