@@ -19,6 +19,12 @@ import Testing
     #expect(told.hasSuffix("down\nt") || told.contains("stack depth limit"), "\(told.prefix(200))")
   }
 
+  @Test(arguments: ["$[", "$[0 to ", "(", "-", "!(", "exists(", "$?(", "$[-("]) func aPathIsNotReadWithoutEnd(
+    _ opening: String
+  ) throws {
+    #expect(try answer("SELECT repeat('\(opening)', 100000)::jsonpath").contains("54001"))
+  }
+
   @Test func anArrayOfItemsIsALevel() throws {
     func wrapped(_ levels: Int) throws -> String {
       try answer(

@@ -392,6 +392,7 @@ struct JSONPathParser {
       }
       subscripts += 1
       defer { subscripts -= 1 }
+      if subscripts > Self.limit || StackGuard.isLow { throw Self.tooDeep }
       var ranges: [(from: JSONPath.Expression, to: JSONPath.Expression?)] = []
       repeat {
         let from = try sum()
