@@ -66,11 +66,11 @@ struct PublishedTable {
     _ row: [Datum], of operation: PublicationDescriptor.Operations, _ context: inout EvaluationContext
   ) throws(SQLError) -> Bool {
     if filters.isEmpty { return true }
-    let own = filters.filter { !$0.operations.isDisjoint(with: operation) }
+    let hasOwn = filters.contains { !$0.operations.isDisjoint(with: operation) }
     let buffer = ValueBuffer(row.count)
     for place in row.indices { buffer[place] = row[place].value(in: context.arena) }
     // Where no publication that decides has the operation, their filters hold all the same.
-    for filter in own.isEmpty ? filters : own {
+    for filter in filters where !hasOwn || !filter.operations.isDisjoint(with: operation) {
       guard let condition = filter.condition else { return true }
       let result = try condition.value(buffer.frame, &context)
       if !result.isNull, result.bool { return true }

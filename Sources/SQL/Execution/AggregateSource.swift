@@ -366,6 +366,7 @@ final class AggregateSource: EvaluatingSource {
 
   @inline(never)
   private func evaluateArgument(_ step: AggregateStep) throws(SQLError) -> Value {
+    // Its slot is -1 only where there is an argument.
     unsafe try step.argument.unsafelyUnwrapped.value(frame, &context)
   }
 

@@ -191,6 +191,7 @@ final class KeptReader {
   @inline(__always)
   private func find(_ row: Int) throws(SQLError) -> (rows: Uncounted<RowStore>, place: Int) {
     if row < first || row - first >= rows?.count ?? 0 { (first, rows) = try kept.rows(around: row) }
+    // Without a store every row is outside it, so one has been fetched.
     return unsafe (rows.uncounted.unsafelyUnwrapped, row - first)
   }
 

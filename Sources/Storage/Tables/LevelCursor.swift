@@ -24,7 +24,7 @@ package final class LevelCursor: InternalCursor {
     self.abridged = abridged
   }
 
-  /// While it stands on an entry.
+  /// Steps are taken only from an entry, which is a table's cursor's. That stays until `enter`.
   @inline(__always) private var current: Uncounted<TableCursor> { unsafe cursor.uncounted.unsafelyUnwrapped }
 
   package var isValid: Bool { unsafe hasEntry }
