@@ -231,7 +231,8 @@ let package = Package(
     .testTarget(name: "ShellTests", dependencies: ["Shell", "Synod"], swiftSettings: tests),
     .testTarget(
       name: "SubscriptionsTests",
-      dependencies: ["Subscriptions", "Server", "Shell", "Synod", "SQL", "Syntax", "Platform"], swiftSettings: tests),
+      dependencies: ["Subscriptions", "Server", "Shell", "Synod", "SQL", "Syntax", "Platform", "Values"],
+      swiftSettings: tests),
     .testTarget(
       name: "SimulationTests",
       dependencies: ["Simulation", "Paxos", "Log", "Platform", "Encoding"],

@@ -79,9 +79,16 @@ struct MoveCommand: ParsableCommand {
       say("not taken: \(statement.prefix(120))\n  \(refusal.error.message)")
     }
     for note in plan.notes { say("not brought: \(note)") }
+    if !plan.roles.isEmpty {
+      say("named by policies, and so needed in the new database: \(plan.roles.joined(separator: ", "))")
+    }
+    for slot in plan.otherMoves {
+      say("another move keeps the old side's log. If it was given up, run there:")
+      say("  SELECT pg_drop_replication_slot('\(slot)'); DROP PUBLICATION \(slot)")
+    }
     if !plan.keyless.isEmpty {
       let names = plan.keyless.joined(separator: ", ")
-      say("without a primary key, and so set to REPLICA IDENTITY FULL on the old side: \(names)")
+      say("without a key that changes can name, and so set to REPLICA IDENTITY FULL on the old side: \(names)")
     }
     guard plan.obstacles.isEmpty else { throw CommandFailure(plan.obstacles.joined(separator: "\n")) }
     let missed = plan.refusals.count(where: \.matters)
@@ -122,14 +129,16 @@ struct MoveCommand: ParsableCommand {
       if !hasCaughtUp { say("follows until it is stopped; the same command with --switch finishes") }
       hasCaughtUp = true
     }
-    let isFrozen = try move.freeze()
-    say(
-      isFrozen
-        ? "the old database only reads from now on" : "what is written to the old database from now on is not brought")
+    if try move.freeze() {
+      say(
+        "the old database only reads from now on: ALTER DATABASE … RESET default_transaction_read_only opens it again")
+      try move.endClients()
+    } else {
+      say("what is written to the old database from now on is not brought")
+    }
     try move.catchUp(show)
     for failure in try move.complete() { say("not done: \(failure)") }
     try move.finish()
     say("moved: everything that was committed there is here")
-    if isFrozen { say("ALTER DATABASE … RESET default_transaction_read_only opens the old one again") }
   }
 }

@@ -1,4 +1,3 @@
-internal import Platform
 internal import SQL
 internal import Shell
 internal import Synod
@@ -17,7 +16,6 @@ struct Feedback {
   }
 
   private let stream: CopyStream
-  private let clock = LinuxClock()
   private var received: UInt64 = 0
   private var end: UInt64 = 0
   private var sent: Int64 = 0
@@ -63,10 +61,9 @@ struct Feedback {
   }
 
   /// Says up to where all is durable here, where that is news, asked for, or due.
-  mutating func report(_ confirmed: UInt64, isIdle: Bool) throws(SQLError) {
-    let now = clock.bootNanoseconds
+  mutating func report(_ confirmed: UInt64, tellsNews: Bool, at now: UInt64) throws(SQLError) {
     let isDue = isAnswerWanted || now &- reportedAt >= Self.pauseNanoseconds
-    guard isDue || isIdle && confirmed != reported else { return }
+    guard isDue || tellsNews && confirmed != reported else { return }
     var message = [UInt8(ascii: "r")]
     func append(_ number: UInt64) {
       for shift in (0..<8).reversed() { message.append(UInt8(truncatingIfNeeded: number >> UInt64(8 * shift))) }

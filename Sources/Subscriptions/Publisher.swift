@@ -14,6 +14,9 @@ final class Publisher {
     /// Names, quoted, with commas.
     var columns: String
     var statement: String
+    /// Its name, quoted.
+    var table: String
+    var isPartitioned: Bool
   }
 
   private let connection: RemoteConnection
@@ -30,8 +33,10 @@ final class Publisher {
     }
   }
 
-  /// - Parameter name: what the publisher calls us in pg_stat_replication.
-  init(_ text: String, name: String) throws(SQLError) {
+  /// - Parameters:
+  ///   - name: what the publisher calls us in pg_stat_replication.
+  ///   - isWanted: whether its answers are still waited for.
+  init(_ text: String, name: String, while isWanted: @escaping () -> Bool = { true }) throws(SQLError) {
     var settings = try Self.settings(text)
     if settings.connectTimeoutSeconds == 0 { settings.connectTimeoutSeconds = Self.connectTimeoutSeconds }
     let own = settings.parameters.first { $0.name == "options" }?.value
@@ -42,6 +47,7 @@ final class Publisher {
     ]
     do throws(DatabaseError) {
       connection = try RemoteConnection(settings, reconnects: false) { _ in nil }
+      connection.leaveUnattended(while: isWanted)
       version = Int(try connection.ask("SHOW server_version_num").first?.first.flatMap { $0 } ?? "") ?? 0
     } catch {
       throw SQLError(
@@ -104,10 +110,29 @@ final class Publisher {
     // Tables that inherit from it are copied on their own.
     let only = first[0] == "p" ? "" : "ONLY "
     return Source(
-      columns: columns, statement: "COPY (SELECT \(columns) FROM \(only)\(name)\(condition)) TO STDOUT")
+      columns: columns, statement: "COPY (SELECT \(columns) FROM \(only)\(name)\(condition)) TO STDOUT", table: name,
+      isPartitioned: first[0] == "p")
   }
 
-  func stream(_ statement: String) throws(SQLError) -> CopyStream {
+  /// The rows of a table, as the open transaction's snapshot has them.
+  ///
+  /// - Throws: serialization_failure where it was written anew since: PostgreSQL would show it empty.
+  func copy(_ source: Source) throws(SQLError) -> CopyStream {
+    // Locked from here on.
+    _ = try rows("SELECT FROM \(source.isPartitioned ? "" : "ONLY ")\(source.table) LIMIT 0")
+    let table = "\(SQLWriter.literal(source.table))::pg_catalog.regclass"
+    let members = source.isPartitioned ? "SELECT relid FROM pg_catalog.pg_partition_tree(\(table))" : table
+    let rewritten = try rows(
+      "SELECT 1 FROM pg_catalog.pg_class WHERE oid IN (\(members)) AND relfilenode <> pg_catalog.pg_relation_filenode(oid)"
+    )
+    guard rewritten.isEmpty else {
+      throw SQLError(
+        .serializationFailure, "the publisher has written table \(source.table) anew: it needs a new snapshot")
+    }
+    return try stream(source.statement)
+  }
+
+  private func stream(_ statement: String) throws(SQLError) -> CopyStream {
     do throws(DatabaseError) { return try connection.stream(statement) } catch { throw SQLError(ofPublisher: error) }
   }
 

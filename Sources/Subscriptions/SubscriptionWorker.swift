@@ -91,12 +91,14 @@ final class SubscriptionWorker: Sendable {
     var hasFailed = false
     while mayGoOn {
       let applied = status.applied
-      do throws(SQLError) { try follow(appliesSingly: hasFailed) } catch {
-        guard mayGoOn else { return }
+      var hasUndone = false
+      do throws(SQLError) { try follow(appliesSingly: hasFailed, hasUndone: &hasUndone) } catch {
+        guard mayGoOn, (try? database.isAltered(subscription)) != true else { return }
         if status.applied > applied { pause = Self.pauseNanoseconds.lowerBound }
         hasFailed = !error.isOfConnection
         fail(error)
-        if subscription.stopsOnError, !error.isOfConnection { return disable() }
+        // SKIP passes over only the next transaction: those before it are applied first.
+        if subscription.stopsOnError, hasFailed, !hasUndone { return disable() }
       }
       let seen = word.load()
       guard mayGoOn else { return }
@@ -130,7 +132,12 @@ final class SubscriptionWorker: Sendable {
 
   // MARK: One attempt
 
-  private func follow(appliesSingly: Bool) throws(SQLError) {
+  private func connect() throws(SQLError) -> Publisher {
+    try Publisher(subscription.connection, name: subscription.name) { [self] in mayGoOn }
+  }
+
+  /// - Parameter hasUndone: whether it ended with the rollback of transactions that had been applied whole.
+  private func follow(appliesSingly: Bool, hasUndone: inout Bool) throws(SQLError) {
     guard let slot = subscription.slot else { return }
     let work = try SubscriptionSession(database, subscription)
     running.withLock { $0 = Running(work: work) }
@@ -143,29 +150,37 @@ final class SubscriptionWorker: Sendable {
     note { ($0.phase, $0.applied) = (.starting, start) }
     try copyTables(work)
     guard mayGoOn else { return }
-    let publisher = try Publisher(subscription.connection, name: subscription.name)
+    let publisher = try connect()
     defer { publisher.close() }
     let stream = try publisher.follow(subscription, slot, from: work.place)
     note { $0.phase = .following }
     let since = clock.bootNanoseconds
     var feedback = Feedback(stream)
     let applier = ChangeApplier(work, appliesSingly: appliesSingly)
+    defer { hasUndone = applier.holdsEarlier }
+    var notedAt = since
     while mayGoOn {
       let piece = try feedback.next(milliseconds: applier.isDue ? 0 : Self.patienceMilliseconds)
       switch piece {
       case .change(let message): try applier.take(message)
-      case .place(let end): applier.pass(end)
-      case .nothing:
+      case .place(let end): try applier.pass(end)
+      case .nothing: break
+      }
+      // A busy publisher is never silent, though it may have nothing for us.
+      let now = clock.bootNanoseconds
+      let isTime = piece == .nothing || now &- notedAt > UInt64(Self.patienceMilliseconds) * 1_000_000
+      if isTime {
+        notedAt = now
         try applier.flush()
         try work.settle(reached: applier.confirmed)
-        let isWell = work.place > start || clock.bootNanoseconds &- since > Self.recoveryNanoseconds
+        let isWell = work.place > start || now &- since > Self.recoveryNanoseconds
         note { status in
           feedback.fill(&status)
           status.applied = applier.confirmed
           if isWell || status.error?.isOfConnection == true { status.error = nil }
         }
       }
-      try feedback.report(applier.confirmed, isIdle: piece == .nothing)
+      try feedback.report(applier.confirmed, tellsNews: isTime, at: now)
     }
   }
 
@@ -179,7 +194,7 @@ final class SubscriptionWorker: Sendable {
     }
     guard !due.isEmpty else { return }
     note { $0.phase = .copying }
-    let publisher = try Publisher(subscription.connection, name: subscription.name)
+    let publisher = try connect()
     defer { publisher.close() }
     // Left by an attempt that was cut off.
     try publisher.dropSlot(copySlot)
@@ -209,7 +224,7 @@ final class SubscriptionWorker: Sendable {
         hint: "ALTER SUBSCRIPTION \(SQLWriter.quoted(subscription.name)) REFRESH PUBLICATION.")
     }
     note { ($0.table, $0.copiedRows) = (table, 0) }
-    let stream = try publisher.stream(source.statement)
+    let stream = try publisher.copy(source)
     var count = 0
     try work.copy(table, source.columns, at: place) { [self] () throws(SQLError) in
       // A row comes alone; some together are read faster.

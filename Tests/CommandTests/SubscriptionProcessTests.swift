@@ -113,4 +113,38 @@ import Testing
     #expect(answer.output == "1001\n1001|500500.00\n100\n1000\n0\n", "\(answer.output)\(answer.errors)")
     #expect(try ask(old, "SELECT count(*) FROM pg_replication_slots") == "0\n")
   }
+
+  @Test func aMoveIsRefusedWhereItWouldLoseSomething() throws {
+    let nodes = try ["old", "other", "new"].map { try ServedNode(scratch, $0, ["--data", scratch.path + "/" + $0]) }
+    defer { for node in nodes { node.stop() } }
+    let (old, new) = (nodes[0], nodes[2])
+    let urls = try nodes.map { try $0.url() + "?sslmode=disable" }
+    func move(_ arguments: String...) throws -> String {
+      let answer = try Synod.run(["move"] + arguments)
+      return answer.status == 0 ? "done" : answer.errors
+    }
+    _ = try ask(
+      old, "CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 0); ALTER TABLE t REPLICA IDENTITY NOTHING",
+      "CREATE FUNCTION up() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := NEW.n + 1; RETURN NEW; END'",
+      "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION up(); ALTER TABLE t ENABLE ALWAYS TRIGGER g",
+      "CREATE ROLE app LOGIN REPLICATION; CREATE POLICY p ON t TO app USING (false); INSERT INTO t VALUES (1)",
+      "ALTER TABLE t OWNER TO app, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY")
+    #expect(try move(urls[0] + "&user=app", urls[2]).contains("BYPASSRLS"))
+    #expect(try move(urls[0], urls[2]).contains("lacks: app"))
+    for node in nodes[1...] { _ = try ask(node, "CREATE ROLE app") }
+    for target in urls[1...] { #expect(try move(urls[0], target) == "done") }
+    #expect(try ask(old, "SELECT count(*) FROM pg_replication_slots") == "2\n")
+    #expect(try ask(old, "SELECT relreplident FROM pg_class WHERE relname = 't'") == "f\n")
+    #expect(try move(urls[1], urls[2], "--switch").contains("has no slot"))
+
+    _ = try ask(
+      old, "BEGIN; INSERT INTO t VALUES (2); PREPARE TRANSACTION 'late'",
+      "ALTER ROLE app SET default_transaction_read_only = off")
+    let refusal = try move(urls[0], urls[2], "--switch")
+    #expect(refusal.contains("transactions: late") && refusal.contains("roles: app"))
+    _ = try ask(old, "COMMIT PREPARED 'late'", "ALTER ROLE app RESET ALL")
+    #expect(try move(urls[0], urls[2], "--switch") == "done")
+    let found = try ask(new, "TABLE t", "SELECT tgenabled FROM pg_trigger", "SELECT roles FROM pg_policies")
+    #expect(found == "1|1\n2|1\nA\n{app}\n")
+  }
 }

@@ -1,4 +1,4 @@
-"""Changes for who follows them: PostgreSQL's walsender and SynodDB, followed by the same pg_recvlogical."""
+"""Changes for who follows them: PostgreSQL's walsender and SynodDB, followed by the same pg_recvlogical; and both as subscribers."""
 import datetime
 import os
 import re
@@ -13,6 +13,17 @@ CAUGHT_UP = "Changes to one follower that catches up, served"
 DELAY = "Delay from commit to follower, served"
 SLOW = "Commits while others follow, served"
 ALONE, FOLLOWED = "nobody follows", "ten slow followers"
+SUBSCRIBED = "Rows that a subscription takes from PostgreSQL, served"
+ROWS = "INSERT INTO taken SELECT g, g % 1000, g / 4.0, md5(g::text), now() FROM generate_series({first}, {last}) g"
+# What the publisher does while the subscription is disabled; without anything, the table is copied.
+TAKEN = {
+    "the first copy": None,
+    "inserts": ROWS.format(first="-{count}", last=-1),
+    "updates": "UPDATE taken SET amount = amount + 1",
+    "deletes": "DELETE FROM taken",
+    "updates, 1 row each":
+        "DO $$ BEGIN FOR g IN 1..{count} LOOP UPDATE taken SET amount = 0 WHERE id = g; COMMIT; END LOOP; END $$",
+}
 
 
 def changes(options):
@@ -31,15 +42,22 @@ def changes(options):
             "changes", SLOW, label, position, cases.SQL,
             lambda world, system, followers=followers: beside(world, system, followers),
             "an INSERT by each of 8 clients of pgbench; a slow follower takes 64 KiB a second"))
+    for position, (label, change) in enumerate(TAKEN.items()):
+        found.append(cases.Case(
+            "subscriptions", SUBSCRIBED, label, position, cases.SQL,
+            lambda world, system, change=change: subscribed(world, system, change, count if change else 5 * count),
+            "from ENABLE until the last row is seen; five columns; processor time is the subscriber's, for each row"))
     return found
 
 
-def server_of(world, system):
+def server_of(world, system, purpose="changes"):
     """A server of its own: the others have no slots to keep the log for."""
-    name = system + "-changes"
+    name = f"{system}-{purpose}"
     if name not in world.servers:
         machine.say(f"starting {name}")
-        more = {"postgresql": {"more": ["-c", "wal_level=logical", "-c", "max_replication_slots=20", "-c", "max_wal_senders=20"]}}
+        # PostgreSQL would begin to follow up to five seconds after ENABLE.
+        settings = ["wal_level=logical", "max_replication_slots=20", "max_wal_senders=20", "wal_retrieve_retry_interval=20"]
+        more = {"postgresql": {"more": ["--" + setting for setting in settings]}}
         world.servers[name] = getattr(world, "start_" + system)(name, **more.get(system, {}))
         cases.psql(
             world.servers[name], "CREATE TABLE followed (id bigint PRIMARY KEY, value text)",
@@ -79,6 +97,37 @@ def catch_up(world, system, rows, count):
     if follower.returncode != 0:
         raise RuntimeError(f"pg_recvlogical ended with {follower.returncode}: {said.decode()[-300:]}")
     drop(server, "catch_up")
+    return {"per_second": count / took, "cpu_us": cpu * 1e6 / count}
+
+
+def subscribed(world, system: str, change: str | None, count: int) -> dict:
+    publisher, server = server_of(world, "postgresql", "publisher"), server_of(world, system)
+
+    def both(*statements: str) -> list:
+        return [cases.psql(each, *statements) for each in (publisher, server)]
+
+    def wait(condition: str) -> None:
+        cases.psql(server, f"DO $$ BEGIN WHILE NOT ({condition}) LOOP PERFORM pg_sleep(0.01); END LOOP; END $$", timeout=600)
+
+    rows = ROWS.format(first=1, last=count)
+    both("CREATE TABLE taken (id bigint PRIMARY KEY, kind int, amount numeric(12, 2), code text, made timestamptz)")
+    cases.psql(publisher, rows, "CREATE PUBLICATION taken FOR TABLE taken")
+    cases.psql(
+        server, f"CREATE SUBSCRIPTION taken CONNECTION '{publisher.url()}' PUBLICATION taken "
+        f"WITH (enabled = false, copy_data = {not change})")
+    if change:
+        cases.psql(server, rows)
+        cases.psql(publisher, "SET synchronous_commit = off", change.format(count=count))
+    cases.psql(publisher, "INSERT INTO taken VALUES (0)")
+    cpu, start = server.processor_seconds(), time.monotonic()
+    cases.psql(server, "ALTER SUBSCRIPTION taken ENABLE")
+    wait("EXISTS (SELECT FROM taken WHERE id = 0)")
+    took, cpu = time.monotonic() - start, server.processor_seconds() - cpu
+    cases.psql(server, "DROP SUBSCRIPTION taken")
+    cases.psql(publisher, "DROP PUBLICATION taken")
+    there, here = both("SELECT count(*), sum(id), sum(amount), max(code) FROM taken", "DROP TABLE taken")
+    if there != here:
+        raise RuntimeError(f"the subscriber has {here}, the publisher {there}")
     return {"per_second": count / took, "cpu_us": cpu * 1e6 / count}
 
 

@@ -26,6 +26,7 @@ extension SQLSession {
     _ entry: TableTriggers.Entry, _ table: TableDescriptor, _ event: TriggerKind, old: ValueBuffer?,
     new: ValueBuffer?, _ transitions: TransitionRows?, into arena: Arena
   ) throws(SQLError) -> Bool {
+    if appliesRow, triggerDepth == 0, !entry.descriptor.kind.contains(.row) { return true }
     if entry.isSystem {
       guard let row = try systemRow(entry, table, event, old: old, new: new, into: arena) else { return false }
       if let new { for (place, value) in zip(table.livePlaces, row) { new[place] = value } }

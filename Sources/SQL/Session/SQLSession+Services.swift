@@ -189,7 +189,9 @@ extension SQLSession: StatementServices {
     try pending.forEach { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica, check.rule.isReference { return }
-      if deferredChecks.isDeferred(check.rule) {
+      if deferredChecks.isDeferred(check.rule)
+        || appliesRow && check.rule.deferrable != nil && check.rule.trigger == nil
+      {
         try requireUnrestricted(to: "fire deferred trigger")
         try add(check, to: &deferredChecks.queue)
       } else if isActingForKey {

@@ -166,6 +166,8 @@ package final class SQLSession {
   var isAdopted = false
   /// Rows come as another database has them: identity columns take any value, and a table may be emptied under foreign keys.
   var appliesChanges = false
+  /// The statement stands for one row of a publisher's: it has no statement's triggers, and deferrable keys wait for the commit.
+  var appliesRow = false
 
   /// The open transaction's number, if it asked for one, and the idempotency key that it holds (Outcomes.swift).
   @safe @exclusivity(unchecked) var assignedNumber: Int64?

@@ -17,11 +17,13 @@ final class AppliedTable {
   /// The columns by which a row is known.
   private let keys: [Int]
   private let isKnownByKey: Bool
+  /// Of the subscription's owner, who may be a superuser no more.
+  private let rights: Rights
   private var statements: [[UInt8]: PreparedStatement] = [:]
   private let arena = Arena(initialBytes: 256)
 
   /// - Throws: object_not_in_prerequisite_state where the table or a column is missing.
-  init(_ relation: ChangeMessage.Relation, _ catalog: CatalogSnapshot) throws(SQLError) {
+  init(_ relation: ChangeMessage.Relation, _ catalog: CatalogSnapshot, _ rights: Rights) throws(SQLError) {
     let place = "\"\(relation.schema).\(relation.name)\""
     let found = catalog.schema(named: relation.schema).flatMap { catalog.relation(relation.name, in: $0.id) }
     guard case .table(let table)? = found, table.materialized == nil else {
@@ -46,6 +48,7 @@ final class AppliedTable {
     let own = table.primaryKeyColumns.compactMap { number in sent.first { columns[$0].number == number } }
     isKnownByKey = !own.isEmpty && own.count == table.primaryKeyColumns.count
     keys = isKnownByKey ? own : sent
+    self.rights = rights
     self.table = table
     self.relation = relation
     self.columns = columns
@@ -57,7 +60,7 @@ final class AppliedTable {
 
   func insert(_ row: [Field], _ message: Bytes, _ work: SubscriptionSession) throws(SQLError) {
     try requireWidth(row)
-    let statement = statement([0]) {
+    let statement = try statement([0], needing: .insert) {
       guard !columns.isEmpty else { return ("INSERT INTO \(name) DEFAULT VALUES", []) }
       let names = columns.map { SQLWriter.quoted($0.name) }.joined(separator: ", ")
       let values = columns.indices.map { "$\($0 + 1)" }.joined(separator: ", ")
@@ -70,18 +73,20 @@ final class AppliedTable {
     try requireWidth(new)
     if let old { try requireWidth(old) }
     let known = old ?? new
-    let changed = columns.indices.filter { place in
+    var changed = columns.indices.filter { place in
       if new[place] == .unchanged { return false }
       // Without the old row, the key is as it was. With it, only what is of the key is told. Other columns are
       // assigned whatever they were, so that one statement serves.
       guard let old else { return !keys.contains(place) }
       return !keys.contains(place) || !isSame(old[place], new[place], message)
     }
+    // Triggers hear of an update that changes nothing, too.
+    if changed.isEmpty { changed = columns.indices.filter { new[$0] != .unchanged } }
     guard !changed.isEmpty else { return }
     let shape = try shape(of: known)
     var marks = [UInt8](repeating: 0, count: columns.count)
     for place in changed { marks[place] = 1 }
-    let statement = statement([1] + marks + shape) {
+    let statement = try statement([1] + marks + shape, needing: [.select, .update]) {
       let assignments = changed.enumerated().map { "\(SQLWriter.quoted(columns[$1].name)) = $\($0 + 1)" }
       let condition = condition(shape, firstParameter: changed.count + 1)
       return (
@@ -98,7 +103,7 @@ final class AppliedTable {
   func delete(_ old: [Field], _ message: Bytes, _ work: SubscriptionSession) throws(SQLError) {
     try requireWidth(old)
     let shape = try shape(of: old)
-    let statement = statement([2] + shape) {
+    let statement = try statement([2] + shape, needing: [.select, .delete]) {
       let condition = condition(shape, firstParameter: 1)
       return ("DELETE FROM \(ownRows) WHERE \(condition.text)", condition.types)
     }
@@ -131,7 +136,7 @@ final class AppliedTable {
       }
       // What has no equality of its own is the same where its text is.
       let cast = KeyColumn(columns[key].type).isOrderable ? "" : "::text"
-      parts.append("\(column)\(cast) = $\(firstParameter + types.count)\(cast)")
+      parts.append("\(column)\(cast) = $\(firstParameter + types.count)\(Self.rounding(columns[key].type))\(cast)")
       types.append(Self.type(columns[key]))
     }
     let text = parts.joined(separator: " AND ")
@@ -146,6 +151,24 @@ final class AppliedTable {
   /// The type of a column's values before its own limits: those are the assignment's to check.
   private static func type(_ column: ColumnDescriptor) -> SQLType {
     SQLType(column.type.id, modifier: column.type.id == .interval ? column.type.modifier : -1)
+  }
+
+  private func require(_ privileges: Privileges) throws(SQLError) {
+    guard rights.privileges(on: .table(table)).isSuperset(of: privileges) else {
+      throw Rights.denied("table", table.name)
+    }
+    guard rights.catalog.rowSecurity(of: table, for: rights) != nil else { return }
+    throw SQLError(
+      .featureNotSupported,
+      "user \"\(rights.role?.name ?? "")\" cannot replicate into relation with row-level security enabled: \"\(table.name)\""
+    )
+  }
+
+  /// The cast that rounds a value as storing it here did. One of a text would cut it to another row's.
+  private static func rounding(_ type: SQLType) -> String {
+    let rounded: [TypeID] = [.numeric, .time, .timetz, .timestamp, .timestamptz]
+    guard type.modifier >= 0, rounded.contains(type.id.element ?? type.id) else { return "" }
+    return "::\(SQLType(type.id, modifier: type.modifier).description)"
   }
 
   private func requireWidth(_ row: [Field]) throws(SQLError) {
@@ -164,9 +187,10 @@ final class AppliedTable {
   }
 
   private func statement(
-    _ shape: [UInt8], _ make: () -> (text: String, types: [SQLType])
-  ) -> PreparedStatement {
+    _ shape: [UInt8], needing privileges: Privileges, _ make: () -> (text: String, types: [SQLType])
+  ) throws(SQLError) -> PreparedStatement {
     if let known = statements[shape] { return known }
+    try require(privileges)
     let (text, types) = make()
     // What is written here can be read.
     let parsed = try? SQLParser.parseStatement(text)

@@ -12,16 +12,20 @@ internal import Values
 // 3. Nothing is confirmed that is not durable here.
 
 package final class ChangeApplier {
+  private typealias Told = (place: UInt64, number: UInt32)
+
   private let work: SubscriptionSession
   /// How many are still applied alone.
   private var alone: Int
   private var relations: [UInt32: ChangeMessage.Relation] = [:]
   private var targets: (catalog: UInt64, tables: [UInt32: AppliedTable]) = (0, [:])
   /// Where the publisher's transaction stands that is being told; nil between two.
-  private var current: (place: UInt64, number: UInt32)?
+  private var current: Told?
   /// What was told whole.
   private var reached: UInt64
   private var count = 0
+  /// Whether whole transactions wait for their commit: a failure takes them along.
+  package private(set) var holdsEarlier = false
   /// Whether a transaction is to be passed over: the next one, or none.
   private var maySkip: Bool
   private static let mostChanges = 2000
@@ -39,13 +43,18 @@ package final class ChangeApplier {
   package var isDue: Bool { work.isOpen && current == nil }
 
   /// The publisher has nothing for us up to here.
-  package func pass(_ place: UInt64) { if current == nil, !work.isOpen { reached = max(reached, place) } }
+  package func pass(_ place: UInt64) throws(SQLError) {
+    guard current == nil, place > reached else { return }
+    if !work.isOpen { try work.requireUnaltered() }
+    reached = place
+  }
 
   /// Commits what was applied, as far as transactions are whole.
   package func flush() throws(SQLError) {
     guard isDue else { return }
     count = 0
     try work.commit(reaching: reached)
+    holdsEarlier = false
   }
 
   /// Takes a message of the plugin.
@@ -79,9 +88,15 @@ package final class ChangeApplier {
     // What is passed over must not come again.
     if isSkipped { try work.begin() }
     let hadChanges = work.isOpen
+    let ended = current
     current = nil
-    reached = max(reached, end)
-    if alone > 0 || maySkip || count >= Self.mostChanges { try flush() }
+    try pass(end)
+    if alone > 0 || maySkip || count >= Self.mostChanges {
+      do throws(SQLError) { try flush() } catch {
+        throw holdsEarlier ? error : located(error, "COMMIT", nil, in: ended)
+      }
+    }
+    holdsEarlier = work.isOpen
     alone = max(0, alone - 1)
     guard maySkip, hadChanges else { return }
     maySkip = false
@@ -102,16 +117,17 @@ package final class ChangeApplier {
       guard work.tables[table.table.id]?.takes(current.place) == true else { return }
       count += 1
       try body(table)
-    } catch { throw located(error, what, relation) }
+    } catch { throw located(error, what, relation, in: current) }
   }
 
   /// With what was being applied, and what one needs to pass it over.
-  private func located(_ error: SQLError, _ what: String, _ relation: ChangeMessage.Relation) -> SQLError {
+  private func located(
+    _ error: SQLError, _ what: String, _ relation: ChangeMessage.Relation?, in transaction: Told?
+  ) -> SQLError {
     var told = error
-    let name = "\"\(relation.schema).\(relation.name)\""
-    let transaction = current.map { " in transaction \($0.number), finished at \(LogPlace.text($0.place))" } ?? ""
-    told.context.append(
-      "processing remote data during \"\(what)\" for replication target relation \(name)\(transaction)")
+    let table = relation.map { " for replication target relation \"\($0.schema).\($0.name)\"" } ?? ""
+    let place = transaction.map { " in transaction \($0.number), finished at \(LogPlace.text($0.place))" } ?? ""
+    told.context.append("processing remote data during \"\(what)\"\(table)\(place)")
     return told
   }
 
@@ -126,7 +142,7 @@ package final class ChangeApplier {
     let catalog = try work.catalog()
     if targets.catalog != catalog.serial { targets = (catalog.serial, [:]) }
     if let known = targets.tables[relation.id] { return known }
-    let made = try AppliedTable(relation, catalog)
+    let made = try AppliedTable(relation, catalog, try work.session.rights())
     targets.tables[relation.id] = made
     return made
   }
@@ -145,6 +161,6 @@ package final class ChangeApplier {
       guard !names.isEmpty else { return }
       count += 1
       try work.run("TRUNCATE \(names.joined(separator: ", "))\(restartsSequences ? " RESTART IDENTITY" : "")")
-    } catch { throw located(error, "TRUNCATE", relation) }
+    } catch { throw located(error, "TRUNCATE", relation, in: current) }
   }
 }

@@ -233,11 +233,7 @@ struct SubscriptionRunner {
       try update(subscription.id) { $0.name = name.text }
     case .owner(let role):
       let owner = try DefinitionRunner(session, sink, "").find(role)
-      guard Rights(owner, try session.catalog()).isSuperuser else {
-        throw SQLError(
-          .insufficientPrivilege, "permission denied to change owner of subscription \"\(subscription.name)\"",
-          hint: "The owner of a subscription must be a superuser.")
-      }
+      try subscription.requireOwnable(by: Rights(owner, try session.catalog()))
       try update(subscription.id) { $0.owner = owner.id }
     case .create, .drop: break
     }
@@ -338,6 +334,15 @@ struct SubscriptionRunner {
     try session.apply(changes)
     guard let transaction = session.transaction else { return }
     try SubscriptionStore.remove(subscription.id, transaction)
+  }
+}
+
+extension SubscriptionDescriptor {
+  func requireOwnable(by rights: Rights) throws(SQLError) {
+    guard !rights.isSuperuser else { return }
+    throw SQLError(
+      .insufficientPrivilege, "permission denied to change owner of subscription \"\(name)\"",
+      hint: "The owner of a subscription must be a superuser.")
   }
 }
 

@@ -9,6 +9,7 @@ package import Values
 //    follow the same subscription by mistake (an old leader and a new one) never both commit the same change.
 // 2. Rows were checked, and triggers have fired, where they come from: foreign keys are not asked, and only triggers fire that
 //    are for replicas.
+// 3. None commits once the subscription was altered: it may have passed over changes that are wanted by now.
 
 package final class SubscriptionSession {
   let session: SQLSession
@@ -44,6 +45,8 @@ package final class SubscriptionSession {
   }
 
   func run(_ statement: PreparedStatement, _ parameters: [Datum]) throws(SQLError) {
+    session.appliesRow = true
+    defer { session.appliesRow = false }
     try session.run(statement, parameters: parameters, into: silence)
   }
 
@@ -58,8 +61,17 @@ package final class SubscriptionSession {
 
   func begin() throws(SQLError) {
     guard !isOpen else { return }
-    try run("BEGIN")
+    try beginUnclaimed()
+    try claim()
+  }
+
+  func beginUnclaimed() throws(SQLError) {
+    // At no other level may a transaction be larger than memory.
+    try run("BEGIN ISOLATION LEVEL READ COMMITTED")
     isOpen = true
+  }
+
+  func claim() throws(SQLError) {
     guard let transaction = session.transaction else { return }
     let stored = try SubscriptionStore.claim(subscription.id, transaction)
     guard stored == place else {
@@ -69,9 +81,15 @@ package final class SubscriptionSession {
     }
   }
 
+  func requireUnaltered() throws(SQLError) {
+    guard try session.database.isAltered(subscription) else { return }
+    throw SQLError(.serializationFailure, "subscription \"\(subscription.name)\" was altered meanwhile")
+  }
+
   /// Commits, durably, with the place that is reached and what has become of tables.
   func commit(reaching new: UInt64? = nil, _ changed: [SubscribedTable] = []) throws(SQLError) {
     guard let transaction = session.transaction else { return }
+    try requireUnaltered()
     let new = max(new ?? place, place)
     if new != place { try SubscriptionStore.put(new, subscription.id, transaction) }
     for table in changed { try SubscriptionStore.put(table, of: subscription.id, transaction) }
@@ -112,5 +130,12 @@ extension CatalogSnapshot {
   /// A table's name as every statement understands it.
   func fullName(_ table: TableDescriptor) -> String {
     "\(SQLWriter.quoted(schema(table.schema)?.name ?? "public")).\(SQLWriter.quoted(table.name))"
+  }
+}
+
+extension SQLDatabase {
+  /// Whether the subscription is another one by now, or gone.
+  package func isAltered(_ subscription: SubscriptionDescriptor) throws(SQLError) -> Bool {
+    try newestCatalog().subscription(subscription.id) != subscription
   }
 }

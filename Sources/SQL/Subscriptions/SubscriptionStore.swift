@@ -19,7 +19,7 @@ package struct SubscribedTable: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     /// Nothing is copied.
     case new = 0x69  // i
-    /// Some rows are: after an interruption the table is emptied, and the copy begins anew.
+    /// Stored only by earlier programs, which committed a copy in parts: the table is emptied, and the copy begins anew.
     case copying = 0x64  // d
     /// All rows as they were at `place`.
     case copied = 0x73  // s

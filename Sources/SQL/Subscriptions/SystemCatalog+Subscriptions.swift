@@ -26,7 +26,9 @@ extension SystemCatalog {
       context throws(SQLError) in
       var rows: [Row] = []
       for subscription in context.catalog.subscriptions {
-        for table in try context.tables(of: subscription) {
+        let copied = context.status(of: subscription)?.table
+        for var table in try context.tables(of: subscription) {
+          if table.state == .new, table.table == copied { table.state = .copying }
           rows.append([
             oid(subscription.id), oid(table.table), text(String(UnicodeScalar(table.state.rawValue))),
             table.place == 0 ? .null : .position(table.place),

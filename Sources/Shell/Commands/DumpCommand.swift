@@ -19,7 +19,10 @@ struct DumpCommand {
     try shell.connection.rows(SchemaScript.settings)
     let script = try SchemaScript(shell.connection, matches: pattern.map { pattern in { matches($0, pattern) } })
     func write(_ statements: [String]) { for each in statements { shell.write(each + ";\n") } }
-    shell.write("-- SynodDB dump\nBEGIN;\nSET LOCAL search_path = public;\n")
+    shell.write("-- SynodDB dump\nBEGIN;\n")
+    write(
+      ["client_encoding = 'UTF8'", "standard_conforming_strings = on", "search_path = public"].map { "SET LOCAL " + $0 }
+    )
     write(script.beforeRows)
     if hasRows {
       for table in script.tables { try writeRows(of: table, shell) }

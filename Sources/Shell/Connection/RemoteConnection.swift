@@ -172,6 +172,13 @@ package final class RemoteConnection: ShellConnection {
     cancelTarget.withLock { $0 = nil }
   }
 
+  /// For a connection that nobody sits at: it ends a minute after the server's machine has gone, and at once where it waits
+  /// and is not wanted any more.
+  package func leaveUnattended(while isWanted: @escaping () -> Bool) {
+    link?.stream.limitSilence(seconds: 60)
+    link?.isWanted = isWanted
+  }
+
   /// The port of the server that is spoken with.
   package var port: UInt16? { link?.host.port }
 

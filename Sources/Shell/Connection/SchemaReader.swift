@@ -429,7 +429,7 @@ extension SchemaReader {
   }
 
   /// Triggers with the tables that they are on, and whether they are switched off.
-  func triggers() throws(DatabaseError) -> [(table: String, statements: [String])] {
+  func triggers() throws(DatabaseError) -> [(table: String, statements: [String], forReplicas: String?)] {
     try ask(
       """
       SELECT n.nspname, c.relname, t.tgname, pg_catalog.pg_get_triggerdef(t.oid), t.tgenabled, \
@@ -447,10 +447,11 @@ extension SchemaReader {
       if let state = states[row[4] ?? ""] {
         statements.append("ALTER TABLE \(table) \(state) TRIGGER \(SQLWriter.quoted(row[2] ?? ""))")
       }
+      let forReplicas = row[4] == "R" || row[4] == "A" ? statements.last : nil
       if let text = row[5] {
         statements.append(Self.comment("TRIGGER", "\(SQLWriter.quoted(row[2] ?? "")) ON \(table)", text))
       }
-      return (table, statements)
+      return (table, statements, forReplicas)
     }
   }
 

@@ -11,7 +11,7 @@ package struct SchemaScript {
   package static let settings = """
     SET LOCAL search_path = public; SET LOCAL statement_timeout = 0; SET LOCAL extra_float_digits = 3; \
     SET LOCAL DateStyle = 'ISO, MDY'; SET LOCAL IntervalStyle = postgres; SET LOCAL bytea_output = hex; \
-    SET LOCAL TimeZone = 'UTC'; SET LOCAL row_security = off
+    SET LOCAL TimeZone = 'UTC'; SET LOCAL row_security = off; SET LOCAL standard_conforming_strings = on
     """
 
   package struct Publication {
@@ -24,6 +24,8 @@ package struct SchemaScript {
   package private(set) var beforeRows: [String] = []
   /// What is faster, or possible at all, when rows are there.
   package private(set) var afterRows: [String] = []
+  /// Those of `afterRows` that have triggers fire for what a subscription brings.
+  package private(set) var replicaTriggers: [String] = []
   package private(set) var comments: [String] = []
   /// Of the whole database alone, like what follows.
   package private(set) var publications: [Publication] = []
@@ -70,7 +72,11 @@ package struct SchemaScript {
     afterRows += definitions(needing: .ofViews) + types.constraints(needing: .ofViews)
     afterRows += tables.flatMap(\.laterStatements) + sequences.flatMap(\.laterStatements)
     afterRows += try reader.replicaIdentities().filter { isWanted($0.table) }.map(\.statement)
-    if isWhole { afterRows += try reader.triggers().flatMap(\.statements) + reader.policies() }
+    if isWhole {
+      let triggers = try reader.triggers()
+      afterRows += try triggers.flatMap(\.statements) + reader.policies()
+      replicaTriggers = triggers.compactMap(\.forReplicas)
+    }
     comments = try reader.comments().filter { isWanted($0.relation) }.map(\.statement)
     guard isWhole else { return }
     (publications, subscriptions) = (try reader.publications(), try reader.subscriptions())

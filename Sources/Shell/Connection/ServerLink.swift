@@ -16,6 +16,8 @@ final class ServerLink {
   var unheard: [String] = []
   /// True once the connection has ended.
   var isOver = false
+  /// Asked again and again while an answer is waited for.
+  var isWanted: (() -> Bool)?
   private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
 
   private init(host: ConnectionSettings.Host, stream: SocketStream, session: consuming ClientSession) {
@@ -128,6 +130,9 @@ final class ServerLink {
 
   /// Waits for bytes; false where the server has closed the connection.
   func receive() throws(StreamProblem) -> Bool {
+    while let isWanted, !stream.awaitInput(milliseconds: 100) {
+      guard isWanted() else { throw StreamProblem("the answer is not waited for any more") }
+    }
     let count = try stream.read(into: &buffer)
     guard count > 0 else { return false }
     unsafe buffer.withUnsafeBytes { bytes in unsafe session.receive(bytes.bytes.extracting(0..<count)) }

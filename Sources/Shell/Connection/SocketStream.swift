@@ -123,6 +123,16 @@ final class SocketStream {
     unsafe setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &time, size)
   }
 
+  /// Ends the connection when the other machine has not acknowledged anything for so long. A server that is only busy does.
+  func limitSilence(seconds: Int32) {
+    for (option, value) in [
+      (TCP_KEEPIDLE, seconds / 2), (TCP_KEEPINTVL, seconds / 6), (TCP_USER_TIMEOUT, seconds * 1000),
+    ] {
+      var value = value
+      unsafe setsockopt(descriptor, Int32(IPPROTO_TCP), option, &value, socklen_t(MemoryLayout<Int32>.size))
+    }
+  }
+
   // MARK: TLS
 
   /// Shakes hands as a client. `settings.tls` says what is believed of the server's certificate.

@@ -27,9 +27,12 @@ package final class Move {
     }
   }
 
-  /// What the publication, the slot and the subscription are called.
+  /// What the subscription is called, and what the names of the publication and the slot begin with.
   package static let name = "synod_move"
 
+  /// The name of the slot and the publication: of this target alone, since another move would take its changes.
+  private let slot: String
+  private let isSubscribed: Bool
   private let settings: ConnectionSettings
   package let source: any ShellConnection
   private let target: any ShellConnection
@@ -37,6 +40,11 @@ package final class Move {
   /// - Parameter settings: how the old side is reached, from here and from where the new one is.
   package init(from settings: ConnectionSettings, to target: any ShellConnection) throws(DatabaseError) {
     self.target = target
+    let begun = try target.values(
+      "SELECT subpublications[1] FROM pg_catalog.pg_subscription WHERE subname = \(Self.literal(Self.name))"
+    ).first
+    let identity = try target.value("SHOW synod.session_token").prefix { $0 != ":" }
+    (slot, isSubscribed) = (begun ?? "\(Self.name)_\(identity)", begun != nil)
     // Whoever follows from the new side is asked for no password.
     final class Answer { var password: String? }
     let answer = Answer()
@@ -56,18 +64,34 @@ package final class Move {
   // MARK: Begin
 
   /// Whether an earlier run has begun it.
+  ///
+  /// - Throws: object_not_in_prerequisite_state where that was not from this database.
   package func hasBegun() throws(DatabaseError) -> Bool {
-    try !target.rows("SELECT 1 FROM pg_catalog.pg_subscription WHERE subname = \(Self.literal(Self.name))").isEmpty
+    guard isSubscribed else { return false }
+    guard try MovePlan.slots(source).contains(slot) else {
+      throw DatabaseError(
+        sqlState: "55000", message: "a move into the new database has begun, but the old one has no slot \"\(slot)\"",
+        hint: "Name the old database that it began with. If the slot was dropped, move into an empty database again.")
+    }
+    return true
   }
 
   package func begin(_ plan: MovePlan) throws(DatabaseError) {
+    let known = try target.values(MovePlan.roleNames)
+    let missing = plan.roles.filter { !known.contains($0) }
+    guard missing.isEmpty else {
+      throw DatabaseError(
+        sqlState: "42704",
+        message: "policies name roles that the new database lacks: \(missing.joined(separator: ", "))",
+        hint: "CREATE ROLE there, and run this again.")
+    }
     try clear()
     do throws(DatabaseError) {
-      for table in plan.keyless { try source.rows("ALTER TABLE \(table) REPLICA IDENTITY FULL") }
+      for table in plan.keyless { try sendWholeRows(of: table) }
       let tables = plan.tables.map { "ONLY \($0)" }.joined(separator: ", ")
-      try source.rows("CREATE PUBLICATION \(Self.name)\(tables.isEmpty ? "" : " FOR TABLE \(tables)")")
+      try source.rows("CREATE PUBLICATION \(SQLWriter.quoted(slot))\(tables.isEmpty ? "" : " FOR TABLE \(tables)")")
       try source.rows(
-        "SELECT pg_catalog.pg_create_logical_replication_slot(\(Self.literal(Self.name)), 'pgoutput')")
+        "SELECT pg_catalog.pg_create_logical_replication_slot(\(Self.literal(slot)), 'pgoutput')")
       try makeDefinitions(plan)
     } catch {
       try? clear()
@@ -75,13 +99,25 @@ package final class Move {
     }
   }
 
+  private func sendWholeRows(of table: String) throws(DatabaseError) {
+    // While it waits for the table, all of its users wait behind it.
+    try source.rows("SET lock_timeout = '3s'")
+    defer { _ = try? source.rows("RESET lock_timeout") }
+    do throws(DatabaseError) { try source.rows("ALTER TABLE \(table) REPLICA IDENTITY FULL") } catch {
+      guard error.sqlState == "55P03" else { throw error }
+      throw DatabaseError(
+        sqlState: error.sqlState, message: "a long transaction uses table \(table) of the old database",
+        hint: "Run this again when it has ended.")
+    }
+  }
+
   /// Removes what an attempt has left there that came to nothing.
   private func clear() throws(DatabaseError) {
-    try source.rows("DROP PUBLICATION IF EXISTS \(Self.name)")
+    try source.rows("DROP PUBLICATION IF EXISTS \(SQLWriter.quoted(slot))")
     try source.rows(
       """
       SELECT pg_catalog.pg_drop_replication_slot(slot_name) FROM pg_catalog.pg_replication_slots \
-      WHERE slot_name = \(Self.literal(Self.name))
+      WHERE slot_name = \(Self.literal(slot))
       """)
   }
 
@@ -90,10 +126,12 @@ package final class Move {
     do throws(DatabaseError) {
       try target.rows("SET LOCAL search_path = public")
       for statement in plan.statements { try target.rows(statement) }
+      // An error is better than the part of the rows that policies show.
+      let connection = settings.words + " options='-c row_security=off'"
       try target.rows(
         """
-        CREATE SUBSCRIPTION \(Self.name) CONNECTION \(Self.literal(settings.words)) PUBLICATION \(Self.name) \
-        WITH (create_slot = false, slot_name = \(Self.name))
+        CREATE SUBSCRIPTION \(Self.name) CONNECTION \(Self.literal(connection)) PUBLICATION \(SQLWriter.quoted(slot)) \
+        WITH (create_slot = false, slot_name = \(SQLWriter.quoted(slot)))
         """)
       try target.rows("COMMIT")
     } catch {
@@ -131,30 +169,11 @@ package final class Move {
 
   // MARK: Switch
 
-  /// Lets the old database only read from now on, for whoever connects; and has all others connect again. False where it knows
-  /// no such setting (SynodDB): whoever writes there is to be stopped by other means.
-  package func freeze() throws(DatabaseError) -> Bool {
-    let name = try source.rows("SELECT pg_catalog.quote_ident(current_database())").first?.first.flatMap { $0 } ?? ""
-    // This session goes on writing.
-    try source.rows("SET default_transaction_read_only = off")
-    do throws(DatabaseError) { try source.rows("ALTER DATABASE \(name) SET default_transaction_read_only = on") } catch
-    {
-      guard error.sqlState == "0A000" else { throw error }
-      return false
-    }
-    try source.rows(
-      """
-      SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity WHERE datname = current_database() \
-      AND pid <> pg_catalog.pg_backend_pid() AND backend_type = 'client backend'
-      """)
-    return true
-  }
-
   /// Waits until all is applied that was written there before the call. `wait` is called between looks.
   package func catchUp(_ wait: (Progress) throws(DatabaseError) -> Void) throws(DatabaseError) {
     let end = try source.rows("SELECT pg_catalog.pg_current_wal_insert_lsn()").first?.first.flatMap { $0 } ?? "0/0"
     // Something behind that place, so that the stream passes it.
-    try source.rows("ALTER PUBLICATION \(Self.name) SET (publish = 'insert, update, delete, truncate')")
+    try source.rows("ALTER PUBLICATION \(SQLWriter.quoted(slot)) SET (publish = 'insert, update, delete, truncate')")
     while true {
       let isDone = try target.rows(
         """
@@ -166,7 +185,10 @@ package final class Move {
     }
   }
 
-  /// What is in no stream of changes: where sequences stand, and rows of materialized views. Returns what could not be done.
+  /// What is in no stream of changes: where sequences stand, rows of materialized views, and triggers that would have fired a
+  /// second time. Returns what could not be done.
+  ///
+  /// - Throws: where a sequence is there and cannot be set: it would give its numbers twice.
   package func complete() throws(DatabaseError) -> [String] {
     var failures: [String] = []
     try source.rows("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
@@ -175,10 +197,12 @@ package final class Move {
     let views = try target.rows(
       "SELECT pg_catalog.quote_ident(schemaname) || '.' || pg_catalog.quote_ident(matviewname) FROM pg_catalog.pg_matviews"
     )
-    for statement in try SchemaScript(source).sequenceValues()
-      + views.map({ "REFRESH MATERIALIZED VIEW \($0[0] ?? "")" })
-    {
+    let script = try SchemaScript(source)
+    let sequences = try script.sequenceValues()
+    try target.rows("SET search_path = public")
+    for statement in sequences + script.replicaTriggers + views.map({ "REFRESH MATERIALIZED VIEW \($0[0] ?? "")" }) {
       do throws(DatabaseError) { try target.rows(statement) } catch {
+        if error.sqlState != "42P01", sequences.contains(statement) { throw error }
         failures.append("\(statement): \(error.message)")
       }
     }
@@ -188,6 +212,6 @@ package final class Move {
   /// The two part. What is left there is the old database, with what `begin` has done to it undone but for replica identities.
   package func finish() throws(DatabaseError) {
     try target.rows("DROP SUBSCRIPTION \(Self.name)")
-    try source.rows("DROP PUBLICATION IF EXISTS \(Self.name)")
+    try source.rows("DROP PUBLICATION IF EXISTS \(SQLWriter.quoted(slot))")
   }
 }

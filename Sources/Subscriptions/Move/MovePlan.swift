@@ -21,9 +21,15 @@ package struct MovePlan {
   package private(set) var statements: [String] = []
   /// The tables whose rows are brought, named in full.
   package private(set) var tables: [String] = []
-  /// Those of them that have no primary key: to follow their updates, the old side must send whole rows.
+  /// Those of them whose changes name no key: to follow their updates, the old side must send whole rows.
   package private(set) var keyless: [String] = []
   package private(set) var sizeBytes = 0
+  /// Those that policies name, quoted.
+  package private(set) var roles: [String] = []
+  /// The slots of moves that have not finished.
+  package private(set) var otherMoves: [String] = []
+
+  static let roleNames = "SELECT pg_catalog.quote_ident(rolname) FROM pg_catalog.pg_roles"
 
   /// Asks the old database; changes nothing.
   package init(_ source: any ShellConnection) throws(DatabaseError) {
@@ -32,6 +38,9 @@ package struct MovePlan {
     defer { _ = try? source.rows("ROLLBACK") }
     try source.rows(SchemaScript.settings)
     let script = try SchemaScript(source)
+    roles = try source.values(
+      "\(Self.roleNames) WHERE oid IN (SELECT pg_catalog.unnest(polroles) FROM pg_catalog.pg_policy) ORDER BY 1")
+    otherMoves = try Self.slots(source).filter { $0.hasPrefix(Move.name) }
     try tryOut(script)
     try readTables(script, source)
     notes = try Self.notes(source)
@@ -43,11 +52,15 @@ package struct MovePlan {
     let database = try Database.inMemory()
     defer { try? database.close() }
     let session = try database.makeSession()
+    // Some are in every database.
+    for role in roles { _ = try? session.execute("CREATE ROLE \(role)") }
     try session.execute("BEGIN; SET LOCAL search_path = public")
     // What an attempt that came to nothing has left there is not the user's.
-    let publications = script.publications.filter { $0.name != Move.name }.flatMap(\.statements)
+    let publications = script.publications.filter { !$0.name.hasPrefix(Move.name) }.flatMap(\.statements)
     let subscriptions = script.subscriptions ?? []
-    for statement in script.beforeRows + script.afterRows + script.comments + publications + subscriptions {
+    // Those have fired there. They get their state with the switch.
+    let afterRows = script.afterRows.filter { !script.replicaTriggers.contains($0) }
+    for statement in script.beforeRows + afterRows + script.comments + publications + subscriptions {
       let statement = String(statement.drop { $0 == "\n" })
       do throws(DatabaseError) {
         try session.execute("SAVEPOINT one")
@@ -69,8 +82,9 @@ package struct MovePlan {
     let rows = try source.rows(
       """
       SELECT n.nspname, c.relname, c.relpersistence, c.relreplident, \
-      EXISTS (SELECT 1 FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indisprimary), \
-      pg_catalog.pg_table_size(c.oid) \
+      EXISTS (SELECT 1 FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indimmediate AND i.indisvalid \
+      AND CASE c.relreplident WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident END), \
+      pg_catalog.pg_table_size(c.oid), pg_catalog.row_security_active(c.oid) \
       FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
       WHERE c.relkind = 'r' AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1, 2
       """)
@@ -82,27 +96,30 @@ package struct MovePlan {
       let fullName = "\(SQLWriter.quoted(schema)).\(SQLWriter.quoted(table))"
       tables.append(fullName)
       sizeBytes += row[5].flatMap { Int($0) } ?? 0
-      if row[4] == "f", row[3] == "d" || row[3] == "n" { keyless.append(fullName) }
+      if row[4] == "f", row[3] != "f" { keyless.append(fullName) }
+      if row[6] == "t" {
+        obstacles.append("policies may hide rows of \(fullName) from this role: ALTER ROLE … BYPASSRLS there")
+      }
     }
   }
 
   // MARK: The old side
 
-  private static func value(_ question: String, _ source: any ShellConnection) throws(DatabaseError) -> String {
-    try source.rows(question).first?.first.flatMap { $0 } ?? ""
+  static func slots(_ source: any ShellConnection) throws(DatabaseError) -> [String] {
+    try source.values("SELECT slot_name FROM pg_catalog.pg_replication_slots WHERE database = current_database()")
   }
 
   private static func obstacles(_ source: any ShellConnection) throws(DatabaseError) -> [String] {
     var found: [String] = []
-    let version = Int(try value("SHOW server_version_num", source)) ?? 0
+    let version = Int(try source.value("SHOW server_version_num")) ?? 0
     guard version >= 100_000 else {
       return ["the old server is older than PostgreSQL 10, which is the first that others can follow"]
     }
-    if try value("SHOW wal_level", source) != "logical" {
+    if try source.value("SHOW wal_level") != "logical" {
       found.append("wal_level must be logical there: ALTER SYSTEM SET wal_level = logical, and restart it")
     }
-    let slots = Int(try value("SHOW max_replication_slots", source)) ?? 0
-    let used = Int(try value("SELECT count(*) FROM pg_catalog.pg_replication_slots", source)) ?? 0
+    let slots = Int(try source.value("SHOW max_replication_slots")) ?? 0
+    let used = Int(try source.value("SELECT count(*) FROM pg_catalog.pg_replication_slots")) ?? 0
     if used + 2 > slots {
       found.append("two replication slots must be free there: \(used) of max_replication_slots = \(slots) are taken")
     }
@@ -121,7 +138,7 @@ package struct MovePlan {
       ("foreign tables", "SELECT count(*) FROM pg_catalog.pg_foreign_table"),
       (
         "slots of those who follow publications: CREATE SUBSCRIPTION there again, with copy_data = false",
-        "SELECT count(*) FROM pg_catalog.pg_replication_slots WHERE database = current_database() AND slot_name <> '\(Move.name)'"
+        "SELECT count(*) FROM pg_catalog.pg_replication_slots WHERE database = current_database() AND slot_name !~ '^\(Move.name)'"
       ),
       ("event triggers", "SELECT count(*) FROM pg_catalog.pg_event_trigger"),
       (
@@ -134,14 +151,23 @@ package struct MovePlan {
       ),
     ]
     var notes = ["roles, owners and privileges: CREATE ROLE, ALTER … OWNER and GRANT make them"]
-    let isAllowed = try value(
-      "SELECT rolsuper OR rolreplication FROM pg_catalog.pg_roles WHERE rolname = current_user", source)
+    let isAllowed = try source.value(
+      "SELECT rolsuper OR rolreplication FROM pg_catalog.pg_roles WHERE rolname = current_user")
     // Some providers give the right in ways of their own.
     if isAllowed != "t" { notes.append("anything, if the role may not replicate there: ALTER ROLE … REPLICATION") }
     for (what, question) in questions {
-      let count = try value(question, source)
+      let count = try source.value(question)
       if !count.isEmpty, count != "0" { notes.append("\(count) \(what)") }
     }
     return notes
   }
+}
+
+extension ShellConnection {
+  /// The first column of the answer, without nulls.
+  func values(_ question: String) throws(DatabaseError) -> [String] {
+    try rows(question).compactMap { $0.first ?? nil }
+  }
+
+  func value(_ question: String) throws(DatabaseError) -> String { try values(question).first ?? "" }
 }

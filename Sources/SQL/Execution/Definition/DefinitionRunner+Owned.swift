@@ -51,6 +51,8 @@ extension DefinitionRunner {
     for role in old where role.id == .bootstrapRole { throw required(role, "reassign ownership of") }
     let catalog = try catalog()
     let belongings = Belongings(catalog, Set(old.map(\.id)))
+    let subscriptions = catalog.subscriptions.filter { old.map(\.id).contains($0.owner) }
+    for subscription in subscriptions { try subscription.requireOwnable(by: Rights(catalog.role(new), catalog)) }
     for relation in belongings.relations { try setOwner(relation, new) }
     try apply { changes in
       for var schema in belongings.schemas {
@@ -71,6 +73,10 @@ extension DefinitionRunner {
       for var publication in belongings.publications {
         publication.owner = new
         changes.put(.publication(publication))
+      }
+      for var subscription in subscriptions {
+        subscription.owner = new
+        changes.put(.subscription(subscription))
       }
     }
     for role in old { try session.handOverTopics(from: role.id, to: new) }
