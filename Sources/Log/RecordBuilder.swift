@@ -10,6 +10,9 @@ package struct RecordBuilder: Sendable {
   package static let smallestTrialSizeBytes = 256
   static let skippedAfterFailure = 16
   static let alwaysTriedSizeBytes = 4 << 20
+  /// These are tried at four places first, each twice as long as LZ4 looks back. They fit between nodes either way.
+  private static let sampledSizesBytes = alwaysTriedSizeBytes...32 << 20
+  private static let sampleSizeBytes = 128 << 10
 
   private var skip = 0
   package init() {}
@@ -47,10 +50,16 @@ package struct RecordBuilder: Sendable {
       skip -= 1
       return nil
     }
-    let worthIt = payload.count - payload.count / 10
-    if let size = unsafe LZ4Codec.compress(payload, into: UnsafeMutableRawBufferPointer(rebasing: room[0..<worthIt])) {
-      return size
+    func trial(_ part: Range<Int>) -> Int? {
+      unsafe LZ4Codec.compress(
+        UnsafeRawBufferPointer(rebasing: payload[part]),
+        into: UnsafeMutableRawBufferPointer(rebasing: room[0..<part.count - part.count / 10]))
     }
+    let step = payload.count / 4
+    let isPromising =
+      !Self.sampledSizesBytes.contains(payload.count)
+      || (1...4).contains { trial($0 * step - Self.sampleSizeBytes..<$0 * step) != nil }
+    if isPromising, let size = trial(0..<payload.count) { return size }
     skip = Self.skippedAfterFailure
     return nil
   }

@@ -56,6 +56,8 @@ package final class Shell {
   private(set) var hasFailedSinceMark = false
   /// Takes a command of the program around the shell; false: it is none.
   package var commandOfOthers: ((_ name: String, _ arguments: [String]) throws -> Bool)?
+  /// The key of `\restrict`, while that holds.
+  var restriction: String?
   /// What `.help` says of those commands.
   package var helpOfOthers = ""
   let editor: LineEditor?

@@ -6,6 +6,7 @@ extension SQLParser {
     height = 0
     into = nil
     allowsInto = true
+    valueTreeLimit = token.keyword == .insert ? Syntax.ValueRows.insertedTreeLimit : Syntax.ValueRows.treeLimit
     let statement = try parseStatement()
     allowsInto = false
     guard let clause = into else { return statement }

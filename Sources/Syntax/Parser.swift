@@ -29,6 +29,8 @@ package struct SQLParser {
   private var meter = StopMeter()
   /// False where it cannot throw: whoever takes its trees looks for what ends the statement.
   var canStop = true
+  /// How many rows of VALUES become trees in this statement, whatever they hold.
+  var valueTreeLimit = Syntax.ValueRows.treeLimit
   /// The highest parameter of the statement.
   var parameterCount = 0
   /// `SELECT … INTO`, found where it is allowed: at the top of a statement.

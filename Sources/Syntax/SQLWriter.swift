@@ -126,13 +126,24 @@ package struct SQLWriter {
   /// The text between quotes, with the quotes in it doubled. By bytes: a quote with a combining mark behind it is one
   /// `Character`, and not equal to a quote.
   private static func enclosed(_ text: String, in quote: UInt8) -> String {
-    var bytes = [quote]
-    for byte in text.utf8 {
-      if byte == quote { bytes.append(quote) }
-      bytes.append(byte)
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(text.utf8.count + 2)
+    append(text, in: quote, to: &bytes)
+    return String(decoding: bytes, as: UTF8.self)
+  }
+
+  package static func append(_ text: String, in quote: UInt8, to bytes: inout [UInt8]) {
+    bytes.append(quote)
+    let start = bytes.count
+    bytes += text.utf8
+    if bytes[start...].contains(quote) {
+      bytes.removeSubrange(start...)
+      for byte in text.utf8 {
+        if byte == quote { bytes.append(quote) }
+        bytes.append(byte)
+      }
     }
     bytes.append(quote)
-    return String(decoding: bytes, as: UTF8.self)
   }
 
   mutating func string(_ value: String) { word(Self.literal(value)) }

@@ -1,7 +1,7 @@
 // The rows of VALUES.
 //
 // A statement may carry millions of rows, and a tree takes hundreds of bytes for each of their constants. So after the first
-// thousand, rows that hold nothing but plain constants are kept as a place in the statement's text and read again when they
+// ones, rows that hold nothing but plain constants are kept as a place in the statement's text and read again when they
 // are wanted: as trees by iterating, as tokens by INSERT (see `ConstantRows`).
 //
 // 1. A plain constant is NULL, TRUE, FALSE, a number with or without a minus, or a string of one piece without escapes; a
@@ -17,6 +17,8 @@ extension Syntax {
     }
     /// From this many rows on, plain constants stay in the text.
     static let treeLimit = 1000
+    /// The same in a statement that begins with INSERT: no definition keeps it, and rewrites its constants.
+    package static let insertedTreeLimit = 16
 
     package private(set) var parts: [Part] = []
     package private(set) var count = 0
@@ -176,7 +178,7 @@ extension SQLParser {
     try expect(.values)
     var rows = Syntax.ValueRows()
     repeat {
-      if rows.count >= Syntax.ValueRows.treeLimit, let text = try passPlainRows(width: rows.width) {
+      if rows.count >= valueTreeLimit, let text = try passPlainRows(width: rows.width) {
         rows.append(text)
       } else {
         rows.append(try parseExpressionList())

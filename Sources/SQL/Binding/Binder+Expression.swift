@@ -15,9 +15,9 @@ extension Binder {
     case .boolean(let value): return .constant(.bool(value), .bool, at: position)
     case .number(let text): return try number(text, at: position)
     case .string(let text):
-      if text.hasPassingWord {
+      if let word = Bytes.with(text, { $0.passingWord }) {
         mayPass = true
-        if text.beginsWithPassingWord { namesTime = true }
+        if word == .first { namesTime = true }
       }
       return .constant(.text(text), .unknown, at: position)
     case .bits(let text):
@@ -456,24 +456,5 @@ extension Binder {
     }
     let otherwise = try syntax.otherwise.map { (o) throws(SQLError) in try bind(o, scope, clause) }
     return try resolver.cases(operand: operand, branches, otherwise: otherwise, at: position)
-  }
-}
-
-extension String {
-  private static let passingWords = ["now", "today", "tomorrow", "yesterday"]
-
-  /// Whether a date or time that is read from it may be another one later. What is longer than a text whose plan is kept is
-  /// not looked through.
-  fileprivate var hasPassingWord: Bool { utf8.count > 4096 || firstWords.contains(where: Self.isPassing) }
-
-  /// `'today 12:00'` and `'[now,)'`, but not `'buy now'`.
-  fileprivate var beginsWithPassingWord: Bool { firstWords.first.map(Self.isPassing) ?? false }
-
-  private var firstWords: [Substring.UTF8View] {
-    utf8.prefix(4096).split { !(UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0 | 0x20) }
-  }
-
-  private static func isPassing(_ word: Substring.UTF8View) -> Bool {
-    passingWords.contains { word.elementsEqual($0.utf8) { $0 | 0x20 == $1 } }
   }
 }

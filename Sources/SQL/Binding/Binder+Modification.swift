@@ -133,10 +133,8 @@ extension Binder {
     _ bound: TypedExpression, _ column: ColumnDescriptor, _ overriding: Syntax.Insert.Overriding?, isInsert: Bool
   ) throws(SQLError) -> TypedExpression? {
     let verb = isInsert ? "insert a non-DEFAULT value into" : "update"
-    let tail = isInsert ? "" : " to anything but DEFAULT"
     let only = isInsert ? "cannot \(verb) column" : "column"
     let middle = isInsert ? "" : " can only be updated to DEFAULT"
-    _ = tail
     if column.generated != nil {
       throw SQLError(
         SQLState(rawValue: "428C9"), "\(only) \"\(column.name)\"\(middle)",
@@ -188,8 +186,11 @@ extension Binder {
     let defaults = try defaults(target.table)
     let used = Array(columns.prefix(width))
     // Constants are refused for these, or ignored: that is for binding to say.
-    let mayConvert = used.allSatisfy { $0.generated == nil && $0.identity == nil }
-    var bound = ConstantRows(types: used.map(\.type))
+    let mayConvert = used.allSatisfy {
+      $0.generated == nil
+        && ($0.identity == nil || insert.overriding == .system || insert.overriding == nil && $0.identity != .always)
+    }
+    var bound = ConstantRows(types: used.map(\.type), format: resolver.format)
     func append(_ row: [Syntax.Expression]) throws(SQLError) -> [TypedExpression] {
       let values = try bind(row)
       return values.indices.map { values[$0] ?? defaults[used[$0].place] }

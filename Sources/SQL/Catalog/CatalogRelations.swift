@@ -30,6 +30,7 @@ struct CatalogRelations: Sendable {
         switch record {
         case .table(let table):
           changed.insert(table.id)
+          if step.keepsRelatives { continue }
           concerned.formUnion(table.parents + table.foreignKeys.map(\.referencedTable))
         case .index(let index): changed.insert(index.table)
         case .view(let view): changed.insert(view.id)
@@ -90,5 +91,14 @@ struct CatalogRelations: Sendable {
     case .type(let type) where type.attributes != nil: Name(schema: type.schema, name: type.name)
     default: nil
     }
+  }
+}
+
+extension CatalogRecords.Step {
+  /// Whether a table is to others what it was. Gathering its siblings anew would make a change of all partitions quadratic.
+  fileprivate var keepsRelatives: Bool {
+    guard case .table(let before)? = old?.record, case .table(let after)? = new?.record else { return false }
+    return before.parents == after.parents && before.bound == after.bound
+      && before.foreignKeys.filter { $0.parent == nil } == after.foreignKeys.filter { $0.parent == nil }
   }
 }

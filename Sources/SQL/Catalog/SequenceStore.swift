@@ -99,11 +99,13 @@ package final class SequenceStore: Sendable {
 
   private func takeReserved(_ storage: ObjectID, _ rule: Rule) -> Issued? {
     reserved.withLock { map -> Issued? in
-      guard var state = map[storage], state.count > 0, state.rule == rule else { return nil }
+      guard let place = map.index(forKey: storage), case var state = map.values[place], state.count > 0,
+        state.rule == rule
+      else { return nil }
       let number = state.next
       state.count -= 1
       state.next = number &+ rule.increment
-      map[storage] = state
+      map.values[place] = state
       return Issued(number: number, version: state.version)
     }
   }

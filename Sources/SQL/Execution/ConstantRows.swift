@@ -5,11 +5,11 @@ internal import Values
 //
 // Most rows of a large INSERT are numbers and strings that a column takes as they are written. Such a row is converted twice
 // by the same code: once when the statement is bound, so that what is wrong is said before anything is done, and once when
-// it runs; in between only its place in the text is kept. A row that this code does not convert (a date, an escape, a value
+// it runs; in between only its place in the text is kept. A row that this code does not convert (a label, an escape, a value
 // that is out of range) is bound like any other, and kept so.
 //
-// What is converted here does not depend on settings, and gives the value that binding the constant and assigning it to the
-// column gives: `ConstantRowsTests` compares the two.
+// What is converted here goes by the settings of the binding, and gives the value that binding the constant and assigning it
+// to the column gives: `ConstantRowsTests` compares the two.
 
 /// Rows by part, in order.
 package struct ConstantRows: Sendable {
@@ -20,9 +20,14 @@ package struct ConstantRows: Sendable {
   var parts: [Part] = []
   /// The types of the columns.
   let types: [SQLType]
+  private(set) var format: TextFormat
   private(set) var count = 0
 
-  init(types: [SQLType]) { self.types = types }
+  init(types: [SQLType], format: TextFormat) {
+    (self.types, self.format) = (types, format)
+    // A kept plan is not to keep its session.
+    self.format.names = nil
+  }
 
   mutating func append(_ row: [TypedExpression]) {
     count += 1
@@ -59,7 +64,7 @@ package struct ConstantRows: Sendable {
   mutating func append(
     _ text: Syntax.ConstantText, orBind bind: ([Syntax.Expression]) throws(SQLError) -> [TypedExpression]
   ) throws(SQLError) {
-    let reader = ConstantRowReader(text, types)
+    let reader = ConstantRowReader(text, types, format)
     var parser: SQLParser?
     var run = text
     run.count = 0
@@ -86,13 +91,13 @@ final class ConstantRowReader {
   private let types: [SQLType]
   private var constants: [PlainConstant] = []
   private let arena = Arena(initialBytes: 512)
-  private let format = TextFormat()
+  private let format: TextFormat
   /// Where the next row begins.
   private(set) var offset: Int
 
-  init(_ text: Syntax.ConstantText, _ types: [SQLType]) {
+  init(_ text: Syntax.ConstantText, _ types: [SQLType], _ format: TextFormat) {
     lexer = text.lexer
-    self.types = types
+    (self.types, self.format) = (types, format)
     offset = text.start
   }
 
@@ -126,13 +131,28 @@ final class ConstantRowReader {
       return constant.kind == .decimal ? nil : PlainText.integer(text, type.id).map { Value($0) }
     case .text: return constant.kind == .string ? Value(text) : nil
     case .varchar, .bpchar: return constant.kind == .string ? modified(Value(text), type) : nil
-    case .numeric, .float8:
-      guard let base = try? TypeCodec.parse(text, SQLType(type.id), arena, format) else { return nil }
-      return modified(base, type)
-    case .bool, .uuid:
-      return constant.kind == .string ? try? TypeCodec.parse(text, type, arena, format) : nil
-    default: return nil
+    case .numeric: return parsed(text, type)
+    case .float4, .float8:
+      // A number is a numeric first, which has no negative zero.
+      return parsed(text, type).map { constant.kind != .string && $0.double == 0 ? Value(0.0) : $0 }
+    default: return constant.kind == .string && isPlain(text, type) ? parsed(text, type) : nil
     }
+  }
+
+  /// Whether reading a string needs neither the catalog nor the clock.
+  private func isPlain(_ text: Bytes, _ type: SQLType) -> Bool {
+    switch type.id {
+    case .bool, .uuid, .json, .jsonb, .bytea, .inet: true
+    case .date, .time, .timestamp, .timestamptz: text.passingWord == nil
+    case .interval: type.modifier < 0
+    default: type.isArray && type.modifier < 0 && Self.plainElements.contains { $0 == type.element }
+    }
+  }
+
+  private static let plainElements: [TypeID] = [.text, .varchar, .int4, .int8, .float4, .float8, .uuid]
+
+  private func parsed(_ text: Bytes, _ type: SQLType) -> Value? {
+    (try? TypeCodec.parse(text, SQLType(type.id), arena, format)).flatMap { modified($0, type) }
   }
 
   private func modified(_ value: Value, _ type: SQLType) -> Value? {
@@ -174,11 +194,12 @@ final class ConstantRowsSource: EvaluatingSource {
         }
       case .text(let text):
         if row < text.count {
-          let reader = self.reader ?? ConstantRowReader(text, rows.types)
+          let reader = self.reader ?? ConstantRowReader(text, rows.types, rows.format)
           self.reader = reader
           row += 1
           try tick()
           guard try reader.next({ frame[slots[$0]] = $1 }) else {
+            try state.services.checkInterrupt()
             throw SQLError(.internalError, "a constant was converted before")
           }
           return true
@@ -194,7 +215,7 @@ final class ConstantRowsSource: EvaluatingSource {
   private func show(_ row: [TypedExpression]) throws(SQLError) {
     arena.reset()
     for index in slots.indices {
-      if let constant = row[index].constantValue {
+      if let constant = row[index].storedConstant(arena) {
         frame[slots[index]] = constant.value(in: arena)
       } else {
         frame[slots[index]] = unsafe try CompiledExpression(row[index]).value(frame, &context).copied(into: arena)
@@ -206,5 +227,14 @@ final class ConstantRowsSource: EvaluatingSource {
     part = 0
     row = 0
     reader = nil
+  }
+}
+
+extension TypedExpression {
+  /// A constant, also one that fits the length or the scale of its column: a program for each would be much of a long INSERT.
+  func storedConstant(_ arena: Arena) -> Datum? {
+    guard case .cast(let inner, .modifier(let isExplicit)) = node else { return constantValue }
+    guard !type.isArray, let constant = inner.constantValue, constant != .null else { return nil }
+    return (try? TypeModifier.apply(constant.value(in: arena), type, explicit: isExplicit, arena)).map { Datum($0) }
   }
 }

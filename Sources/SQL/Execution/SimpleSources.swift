@@ -30,10 +30,13 @@ final class ValuesSource: EvaluatingSource {
   init(_ state: ExecutionState, _ rows: [[TypedExpression]], _ slots: [FrameSlot]) throws(SQLError) {
     var cells: [CompiledExpression?] = []
     var constants: [Datum] = []
+    let scratch = Arena(initialBytes: 256)
     for row in rows {
+      scratch.reset()
       for cell in row.prefix(slots.count) {
-        cells.append(cell.constantValue == nil ? try CompiledExpression(cell) : nil)
-        constants.append(cell.constantValue ?? .null)
+        let constant = cell.storedConstant(scratch)
+        cells.append(constant == nil ? try CompiledExpression(cell) : nil)
+        constants.append(constant ?? .null)
       }
     }
     self.cells = cells

@@ -69,11 +69,13 @@ final class LargeObjects: @unchecked Sendable {
 
   private unowned let session: SQLSession
   private var open: [Int64: Open] = [:]
+  /// All descriptors below it are taken.
+  private var leastFree: Int64 = 0
 
   init(_ session: SQLSession) { self.session = session }
 
   /// The transaction is over.
-  func closeAll() { open = [:] }
+  func closeAll() { (open, leastFree) = ([:], 0) }
 
   // MARK: Objects
 
@@ -102,7 +104,7 @@ final class LargeObjects: @unchecked Sendable {
     let header = try lock(id, "lo_unlink()", isOwner: true)
     try cutOff(id, after: 0, of: header.sizeBytes)
     try writing { (transaction) throws(TransactionError) in try transaction.delete(KeySpace.largeObject(id)) }
-    open = open.filter { $0.value.id != id }
+    for number in open.filter({ $0.value.id == id }).keys { try close(number) }
   }
 
   /// All that there are, in the order of their numbers.
@@ -157,7 +159,7 @@ final class LargeObjects: @unchecked Sendable {
     for page in Self.pages(start, end) {
       let first = Int64(page) * Int64(Self.pageSizeBytes)
       let (from, to) = (Int(max(start, first) - first), Int(min(end, first + Int64(Self.pageSizeBytes)) - first))
-      var own = from == 0 && to == Self.pageSizeBytes ? [] : try self.page(page, of: id)
+      var own = from == 0 && to == Self.pageSizeBytes ? [] : try self.page(page, of: id, isLocked: true)
       if own.count < to { own += repeatElement(0, count: to - own.count) }
       let offset = Int(first + Int64(from) - start)
       own.replaceSubrange(from..<to, with: bytes[offset..<offset + to - from])
@@ -168,6 +170,7 @@ final class LargeObjects: @unchecked Sendable {
     }
     header.sizeBytes = max(header.sizeBytes, end)
     try put(header, id)
+    try writing { (transaction) throws(TransactionError) in try transaction.makeRoom() }
   }
 
   func truncate(_ id: ObjectID, to size: Int64) throws(SQLError) {
@@ -185,7 +188,7 @@ final class LargeObjects: @unchecked Sendable {
     var pages = Self.pages(size, old)
     let kept = Int(size % Int64(Self.pageSizeBytes))
     if kept > 0, let first = pages.popFirst() {
-      let own = try page(first, of: id)
+      let own = try page(first, of: id, isLocked: true)
       if own.count > kept {
         try writing { (transaction) throws(TransactionError) in
           try transaction.put(KeySpace.largeObject(id, page: first), Array(own.prefix(kept)))
@@ -209,9 +212,11 @@ final class LargeObjects: @unchecked Sendable {
     return end > start ? UInt32(start / size)..<UInt32((end - 1) / size) + 1 : 0..<0
   }
 
-  private func page(_ page: UInt32, of id: ObjectID) throws(SQLError) -> [UInt8] {
-    try writing { (transaction) throws(TransactionError) in
-      try transaction.get(KeySpace.largeObject(id, page: page)) ?? []
+  /// - Parameter isLocked: as it is now, with what those have written for whom the lock has waited.
+  private func page(_ page: UInt32, of id: ObjectID, isLocked: Bool = false) throws(SQLError) -> [UInt8] {
+    let key = KeySpace.largeObject(id, page: page)
+    return try writing { (transaction) throws(TransactionError) in
+      try (isLocked ? transaction.getLatest(key) : transaction.get(key)) ?? []
     }
   }
 
@@ -229,7 +234,8 @@ final class LargeObjects: @unchecked Sendable {
     } else {
       _ = try require(id, isOwner: false)
     }
-    let number = (0...).first { open[$0] == nil } ?? 0
+    let number = (leastFree...).first { open[$0] == nil } ?? 0
+    leastFree = number + 1
     open[number] = Open(id: id, isWritable: isWritable)
     return number
   }
@@ -237,6 +243,7 @@ final class LargeObjects: @unchecked Sendable {
   func close(_ number: Int64) throws(SQLError) {
     _ = try opened(number)
     open[number] = nil
+    leastFree = min(leastFree, number)
   }
 
   func opened(_ number: Int64, forWriting: Bool = false) throws(SQLError) -> Open {

@@ -95,6 +95,8 @@ struct NotificationText: Hashable, Sendable {
 
   /// By bytes: to `String`, texts whose accents are composed differently are the same.
   static func == (a: Self, b: Self) -> Bool {
-    a.payload.utf8.elementsEqual(b.payload.utf8) && a.channel.utf8.elementsEqual(b.channel.utf8)
+    // The first tells most of them apart, many bytes at a time.
+    a.payload == b.payload && a.payload.utf8.elementsEqual(b.payload.utf8)
+      && a.channel.utf8.elementsEqual(b.channel.utf8)
   }
 }

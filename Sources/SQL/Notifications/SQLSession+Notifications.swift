@@ -65,9 +65,10 @@ final class SessionNotifications {
 
   func goBack(to mark: Mark) {
     wishes.removeLast(max(0, wishes.count - mark.wishes))
+    if mark.texts == 0, known.count > 8 { known = [] }
     while texts.count > mark.texts {
       let text = texts.removeLast()
-      known.remove(text)
+      if !known.isEmpty { known.remove(text) }
       sizeBytes -= text.sizeBytes
     }
     while messages.count > mark.messages { sizeBytes -= messages.removeLast().text.count + 8 }

@@ -10,6 +10,8 @@ final class PartitionChooser {
   let table: TableDescriptor
   let map: PartitionMap
   private let parts: [Part]
+  /// The places of the columns that it reads.
+  fileprivate private(set) var sources: [Int] = []
   /// For errors.
   private let schemaName: String?
   private var key = ByteBuffer(capacity: 64)
@@ -24,9 +26,11 @@ final class PartitionChooser {
       if let number = part.column {
         guard let own = shape.column(number, of: table) else { return nil }
         parts.append(.column(own - 1))
+        sources.append(own - 1)
       } else if let tree = part.expression?.tree {
         let bound = try binder.rowValue(tree, shape, .partitionKey)
         parts.append(.expression(try CompiledExpression(bound.withoutPositions)))
+        sources += bound.columnsUsed
       }
     }
     self.parts = parts
@@ -112,6 +116,11 @@ final class PartitionConstraint {
     }
     self.steps = steps
   }
+
+  var sources: [Int] { Set(steps.flatMap(\.chooser.sources)).sorted() }
+
+  /// Of a DEFAULT partition without siblings.
+  var alwaysHolds: Bool { steps.allSatisfy { $0.chooser.map.fallback == 0 } }
 
   func holds(_ row: ValueBuffer, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
     for step in steps where try step.chooser.place(of: row, &context) != step.place { return false }

@@ -63,7 +63,10 @@ package struct PartitionMap: Sendable {
       order = sorted.map(\.id)
       let all = sorted.map { (modulus: UInt64($0.modulus), remainder: UInt64($0.remainder)) }
       if let greatest = all.last?.modulus, greatest <= 1 << 16 {
-        table = (0..<greatest).map { hash in Int32(all.firstIndex { hash % $0.modulus == $0.remainder } ?? -1) }
+        table = Array(repeating: -1, count: Int(greatest))
+        for (place, own) in sorted.enumerated() {
+          for hash in stride(from: own.remainder, to: table.count, by: own.modulus) { table[hash] = Int32(place) }
+        }
       }
       remainders = all
     }

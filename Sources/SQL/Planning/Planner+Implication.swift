@@ -1,4 +1,5 @@
 internal import Platform
+internal import Syntax
 internal import Values
 
 // Whether a partial index has all rows that a statement asks for, and whether a table's checks leave it none. What cannot be shown counts as not so.
@@ -18,15 +19,56 @@ extension Planner {
 
   /// Whether a check is false for every row that satisfies the conditions, so that the table has none of them.
   func isRuledOut(_ scan: TableScan, by conditions: [TypedExpression]) -> Bool {
-    guard scan.asOf == nil, conditions.contains(where: \.goesByOrder) else { return false }
-    return scan.table.checks.contains { check in
-      guard check.isValidated, let bound = try? binder.rowCondition(check.expression.tree, scan.table, .check),
-        bound.volatility == .immutable
-      else { return false }
-      let broken = parts(of: TypedExpression(.not(bound.shifted(by: scan.base)), .bool))
-      return broken.allSatisfy { follows($0, from: conditions) }
-    }
+    scan.asOf == nil && isRuledOut(scan.table, at: scan.base, by: conditions)
   }
+
+  private func isRuledOut(_ table: TableDescriptor, at base: FrameSlot, by conditions: [TypedExpression]) -> Bool {
+    conditions.contains(where: \.goesByOrder)
+      && trustedChecks(of: table).contains { check in
+        parts(of: TypedExpression(.not(check.shifted(by: base)), .bool)).allSatisfy { follows($0, from: conditions) }
+      }
+  }
+
+  /// Those that are false for no row.
+  private func trustedChecks(of table: TableDescriptor) -> [TypedExpression] {
+    table.checks.filter(\.isValidated).compactMap { try? binder.rowCondition($0.expression.tree, table, .check) }
+      .filter { $0.volatility == .immutable }
+  }
+
+  // MARK: Partitions
+
+  /// Whether the checks of `table` leave it no row that `partition` takes.
+  func hasNoRows(_ table: TableDescriptor, of partition: TableDescriptor) -> Bool {
+    bounds(of: partition, over: table).map { isRuledOut(table, at: 0, by: $0) } ?? false
+  }
+
+  /// Whether the checks of a partition leave it only rows that it takes.
+  func keepsToBounds(_ table: TableDescriptor) -> Bool {
+    guard let bounds = bounds(of: table, over: table) else { return false }
+    let checked = trustedChecks(of: table).flatMap { folded($0).conjuncts }
+    let present = table.live.filter(\.notNull).map(\.place) + checked.compactMap(\.presentColumn)
+    // A check passes with null, too: only these are known to be true.
+    let known = checked.filter { part in
+      guard let (slot, values) = part.possibleValues ?? part.comparedColumn.map({ ($1, [$2]) }) else { return false }
+      return present.contains(slot) && !values.contains(.null)
+    }
+    return bounds.allSatisfy { $0.presentColumn.map(present.contains) ?? follows($0, from: known) }
+  }
+
+  /// What the rows of a partition satisfy. Nil unless its keys are columns whose values are read back as they are written.
+  private func bounds(of partition: TableDescriptor, over table: TableDescriptor) -> [TypedExpression]? {
+    let exact: [TypeID] = [
+      .bool, .int2, .int4, .int8, .numeric, .text, .varchar, .uuid, .date, .timestamp, .timestamptz,
+    ]
+    let keys = binder.catalog.ancestors(of: partition).flatMap { $0.partitionKey?.parts ?? [] }
+    guard !table.checks.isEmpty, keys.allSatisfy({ $0.column != nil && exact.contains($0.type.id) }),
+      let text = PartitionText.constraint(of: partition, binder.catalog),
+      let bound = try? binder.rowCondition(SQLParser.parseExpression(text), table, .check)
+    else { return nil }
+    return folded(bound).conjuncts
+  }
+
+  // MARK: Implication
 
   private func follows(_ part: TypedExpression, from conditions: [TypedExpression]) -> Bool {
     if conditions.contains(where: { $0.isSame(as: part) || implies($0, part) }) { return true }
@@ -48,10 +90,11 @@ extension Planner {
       return part.goesByOrder && values.allSatisfy { holds(part, where: slot, is: $0) }
     }
     // What holds of an interval's end holds of all that lies further in.
-    guard let (comparison, slot, end) = condition.comparedColumn, let (other, _, _) = part.comparedColumn,
+    guard let (comparison, slot, end) = condition.comparedColumn,
+      let (other, otherSlot, otherEnd) = part.comparedColumn,
       let side = comparison.isLowerBound, side == other.isLowerBound
     else { return false }
-    return holds(part, where: slot, is: end)
+    return (comparison, slot, end) == (other, otherSlot, otherEnd) || holds(part, where: slot, is: end)
   }
 
   private func holds(_ part: TypedExpression, where slot: FrameSlot, is value: Datum) -> Bool {
@@ -78,6 +121,11 @@ extension TypedExpression {
       function.comparison(left.type.id, right.type.id) == .equal
     else { return false }
     return left.withoutRelabel.isSame(as: subject.withoutRelabel) && list.contains { $0.isSame(as: right) }
+  }
+
+  /// The column of `column IS NOT NULL`.
+  fileprivate var presentColumn: FrameSlot? {
+    if case .isNull(let subject, true) = node { subject.columnSlot } else { nil }
   }
 
   /// `column op constant`.

@@ -27,6 +27,8 @@ struct AdvisoryLocks {
   struct Key: Hashable {
     let bytes: [UInt8]
     let shared: Bool
+
+    func hash(into hasher: inout Hasher) { unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) } }
   }
   var held: [Key: Held] = [:] { didSet { changes &+= 1 } }
   /// Counts what was taken and given back.
@@ -51,7 +53,10 @@ extension SQLSession {
       }
       held.count -= 1
       advisoryLocks.held[key] = held.count > 0 ? held : nil
-      if held.count == 0 { held.transaction.rollback() }
+      // Both modes of a key have one holder.
+      if held.count == 0, advisoryLocks.held[.init(bytes: bytes, shared: !shared)] == nil {
+        held.transaction.rollback()
+      }
       return true
     case .lock(let bytes, let shared, let tries, let inTransaction):
       let key = AdvisoryLocks.Key(bytes: bytes, shared: shared)
@@ -206,11 +211,10 @@ extension FunctionRegistry {
 
 extension AdvisoryCall {
   static func key(_ arguments: Arguments, _ count: Int) -> [UInt8] {
-    func bytes(_ value: UInt64, _ size: Int) -> [UInt8] {
-      (0..<size).map { UInt8(truncatingIfNeeded: value >> UInt64(8 * (size - 1 - $0))) }
-    }
-    let first = UInt64(bitPattern: arguments[0].int)
-    if count == 1 { return [KeySpace.advisory, 1] + bytes(first, 8) }
-    return [KeySpace.advisory, 2] + bytes(first, 4) + bytes(UInt64(bitPattern: arguments[1].int), 4)
+    let number = count == 1 ? arguments[0].int : arguments[0].int << 32 | arguments[1].int & 0xFFFF_FFFF
+    var key = [UInt8](repeating: KeySpace.advisory, count: 10)
+    key[1] = UInt8(count)
+    for place in 0..<8 { key[9 - place] = UInt8(truncatingIfNeeded: number >> (8 * place)) }
+    return key
   }
 }

@@ -124,18 +124,39 @@ extension SQLSession: StatementServices {
     throw SQLError(.undefinedTable, "relation with OID \(id) does not exist")
   }
 
+  /// A sequence that a user was found to have the rights for, under one catalog.
+  struct DrawnSequence {
+    let id: UInt32
+    let catalogSerial: UInt64
+    let user: String
+    let name: String
+    let storage: ObjectID
+    let rule: SequenceStore.Rule
+    let isTemporary: Bool
+  }
+
+  private func drawn(_ id: UInt32) throws(SQLError) -> DrawnSequence {
+    let serial = try catalog().serial
+    if let known = lastDrawn, known.id == id, known.catalogSerial == serial, known.user == user { return known }
+    let sequence = try sequence(id)
+    // The sequence of an identity column is part of its table: who may insert may number.
+    if !sequence.isIdentity { try require(anyOf: [.usage, .update], on: .sequence(sequence)) }
+    let drawn = DrawnSequence(
+      id: id, catalogSerial: serial, user: user, name: sequence.name, storage: sequence.storage,
+      rule: SequenceStore.Rule(sequence), isTemporary: sequence.schema == .temporarySchema)
+    lastDrawn = drawn
+    return drawn
+  }
+
   func sequenceCall(_ call: SequenceCall) throws(SQLError) -> Int64? {
     switch call {
     case .next(let id):
       if transaction?.isReadOnly == true {
         throw readOnlyError("nextval()")
       }
-      let sequence = try sequence(id)
-      // The sequence of an identity column is part of its table: who may insert may number.
-      if !sequence.isIdentity { try require(anyOf: [.usage, .update], on: .sequence(sequence)) }
-      let issued = try database.sequences.issue(
-        sequence.storage, SequenceStore.Rule(sequence), name: sequence.name)
-      if sequence.schema != .temporarySchema { transaction?.outlast(issued.version) }
+      let sequence = try drawn(id)
+      let issued = try database.sequences.issue(sequence.storage, sequence.rule, name: sequence.name)
+      if !sequence.isTemporary { transaction?.outlast(issued.version) }
       let value = issued.number
       currentValues[id] = value
       lastSequence = id

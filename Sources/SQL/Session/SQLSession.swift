@@ -116,6 +116,7 @@ package final class SQLSession {
   /// What other sessions may read as well: see SQLSession+Snapshots.swift.
   @safe @exclusivity(unchecked) var heldSnapshots: [Transaction] = []
   var currentValues: [UInt32: Int64] = [:]
+  var lastDrawn: DrawnSequence?
   var lastSequence: UInt32?
   /// What random() draws from.
   var random = RandomState(seed: UInt64.random(in: 0...UInt64.max))

@@ -91,7 +91,7 @@ private final class StatementSink: ResultHandler {
 
 /// Writes rows as INSERT statements of many rows.
 private final class DumpSink: ResultHandler {
-  private static let rowsPerStatement = 200
+  private static let rowsPerStatement = 1000
   private static let statementSizeBytes = 1 << 20
   private let shell: Shell
   private let table: String
@@ -101,6 +101,7 @@ private final class DumpSink: ResultHandler {
   /// Of the open statement.
   private var rows = 0
   private var sizeBytes = 0
+  private var line: [UInt8] = []
   private var buffer: OutputBuffer
   var progress: Progress
 
@@ -118,13 +119,18 @@ private final class DumpSink: ResultHandler {
   func row(_ fields: [String?]) {
     // All there is to say of it is that it is there.
     guard !fields.isEmpty else { return buffer.write("INSERT INTO \(table) DEFAULT VALUES;\n") }
-    let line = "(" + zip(fields, kinds).map { sqlLiteral($0, $1) }.joined(separator: ", ") + ")"
+    line.removeAll(keepingCapacity: true)
+    for (field, kind) in zip(fields, kinds) {
+      if line.isEmpty { line.append(UInt8(ascii: "(")) } else { line += [UInt8(ascii: ","), UInt8(ascii: " ")] }
+      appendLiteral(field, kind, to: &line)
+    }
+    line.append(UInt8(ascii: ")"))
     if rows == Self.rowsPerStatement || sizeBytes >= Self.statementSizeBytes { endStatement() }
     buffer.write(rows == 0 ? "INSERT INTO \(target) VALUES\n" : ",\n")
     buffer.write(line)
-    progress.advance(by: line.utf8.count)
+    progress.advance(by: line.count)
     rows += 1
-    sizeBytes += line.utf8.count
+    sizeBytes += line.count
   }
 
   private func endStatement() {

@@ -70,6 +70,9 @@ extension Shell {
     let name = String(line.prefix { $0 != " " && $0 != "\t" && $0 != ";" })
     let text = String(line.dropFirst(name.count).drop { $0 == " " || $0 == "\t" })
     do {
+      guard restriction == nil || name == "\\unrestrict" else {
+        throw ShellProblem("\(name) is refused until \\unrestrict")
+      }
       let arguments = try words(text)
       if let commandOfOthers, try commandOfOthers(name, arguments) { return }
       try Self.command(named: name).run(self, Invocation(name: name, arguments: arguments, text: text, place: place))

@@ -95,6 +95,16 @@ extension Shell {
 
   /// The shell itself and the system around it.
   static let shellCommands: [MetaCommand] = [
+    MetaCommand("\\restrict", usage: "KEY", "Refuse the shell's own commands, as pg_dump's scripts ask") {
+      shell, invocation in
+      shell.restriction = try invocation.argument(0, "a key")
+    },
+    MetaCommand("\\unrestrict", usage: "KEY", "Take them again") { shell, invocation in
+      guard try invocation.argument(0, "a key") == shell.restriction else {
+        throw ShellProblem("\\unrestrict needs the key that \\restrict was given")
+      }
+      shell.restriction = nil
+    },
     MetaCommand(".help", "\\?", usage: "[COMMAND]", "This list") { shell, invocation in
       let pattern = invocation.arguments.first.map { "*\($0)*" } ?? "*"
       let shown = commands.filter { command in command.names.contains { matches($0, pattern) } }

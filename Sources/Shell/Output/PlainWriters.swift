@@ -179,11 +179,18 @@ struct InsertWriter: ResultWriter {
 
 /// A field as an SQL literal.
 package func sqlLiteral(_ field: String?, _ kind: OutputColumn.Kind) -> String {
-  guard let field else { return "NULL" }
+  var bytes: [UInt8] = []
+  appendLiteral(field, kind, to: &bytes)
+  return String(decoding: bytes, as: UTF8.self)
+}
+
+func appendLiteral(_ field: String?, _ kind: OutputColumn.Kind, to bytes: inout [UInt8]) {
+  guard let field else { return bytes += "NULL".utf8 }
   switch kind {
-  case .number where field.utf8.allSatisfy { (0x2B...0x39).contains($0) || $0 == 0x65 } && field != "-0": return field
-  case .boolean: return field == "t" ? "true" : "false"
-  default: return SQLWriter.literal(field)
+  case .number where field.utf8.allSatisfy { (0x2B...0x39).contains($0) || $0 == 0x65 } && field != "-0":
+    bytes += field.utf8
+  case .boolean: bytes += (field == "t" ? "true" : "false").utf8
+  default: SQLWriter.append(field, in: UInt8(ascii: "'"), to: &bytes)
   }
 }
 

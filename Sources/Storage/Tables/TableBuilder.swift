@@ -37,6 +37,8 @@ package final class TableBuilder {
   private var unsyncedSizeBytes = 0
   private var block = ByteWriter()
   private var scratch = ByteWriter()
+  /// How many data blocks in a row have stayed as they were.
+  private var rawBlocks = 0
   /// The hash of every block so far, in file order.
   private var blockHashes = ByteWriter()
   private var keyHashes: [UInt64] = []
@@ -213,7 +215,7 @@ package final class TableBuilder {
     let isLarge = data.estimatedSizeBytes >= 2 * options.blockSizeBytes
     block.removeAll()
     data.finish(into: &block)
-    let handle = try writeAndKeep()
+    let handle = try writeData()
     waiting = IndexEntry(handle: handle, minimumVersion: low, maximumVersion: high, isLarge: isLarge)
   }
 
@@ -332,6 +334,13 @@ package final class TableBuilder {
     }
     unsafe cache.insert(copy, isMiss: false)
     unsafe copy.release()
+    return handle
+  }
+
+  /// Hashes and keys in hexadecimal gain nothing, and take LZ4 as long as text does: after eight such blocks, one in eight is tried.
+  private func writeData() throws(StorageError) -> BlockHandle {
+    let handle = try writeAndKeep(mayCompress: rawBlocks < 8 || rawBlocks.isMultiple(of: 8))
+    rawBlocks = Int(handle.sizeBytes) < block.count ? 0 : rawBlocks + 1
     return handle
   }
 

@@ -7,7 +7,7 @@ internal import Storage
 //   ✗ ✗ ✗ ✗ ✗ ✗ ✗ │ 8 9 10 …
 //
 // 1. That holds of one snapshot: in another, somebody may have put a row between them.
-// 2. It holds from the operation on at which it was seen. A put shortens it, a rollback to a savepoint ends it.
+// 2. It holds from the operation on at which it was seen. A put shortens it, a rollback to before that operation ends it.
 // 3. What is passed over this way counts as read.
 
 /// Intervals in which one transaction sees no row.
@@ -50,6 +50,8 @@ struct EmptiedKeys {
     }
     return nil
   }
+
+  mutating func goBack(to sequence: UInt64) { intervals.removeAll { $0.sequence > sequence } }
 
   var isEmpty: Bool { intervals.isEmpty }
 

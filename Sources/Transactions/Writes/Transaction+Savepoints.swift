@@ -24,7 +24,7 @@ extension Transaction {
     giveUpConflict()
     if manager.options.isMutated(CertifierMutant.forgetsReadsOfSavepoints) { unsafe footprint.truncate(to: mark.reads) }
     unsafe writes.rollback(to: mark.writes)
-    emptied = EmptiedKeys()
+    emptied.goBack(to: mark.writes.sequence)
     let isWhole = returnStaged(to: mark.writes)
     metadata.removeLast(metadata.count - mark.metadataCount)
     moves.removeLast(moves.count - mark.moveCount)

@@ -20,6 +20,8 @@ package struct TimeZone: Sendable, Hashable {
   let isAbbreviated: Bool
 
   package static let utc = TimeZone(name: "UTC", fixedOffset: 0, rules: nil, abbreviation: "UTC")
+  /// By whatever name.
+  package var isUTC: Bool { rules == nil && fixedOffset == 0 }
   package static func == (a: TimeZone, b: TimeZone) -> Bool { a.name == b.name && a.fixedOffset == b.fixedOffset }
   package func hash(into hasher: inout Hasher) { hasher.combine(name) }
 

@@ -50,6 +50,30 @@ import Testing
       session.lines("INSERT INTO many (id, c) VALUES \(numbers) RETURNING c").suffix(2) == ["v2499", "INSERT 0 2500"])
   }
 
+  @Test(arguments: [
+    ("real", "-0|-0.0|'-0'|0.1|16777217|1e40|1e-50|'inf'"), ("float8", "-0|'-0'|9007199254740993|1e400"),
+    ("date", "'03/02/2024'|'today'|'infinity'|'2024-02-30'|20240203"), ("time(0)", "'1:2:3.6'|'allballs'"),
+    ("timestamptz(1)", "'2024-02-03 04:05:06.78'|'2024-02-03 04:05+01'|'yesterday'"), ("timestamp", "'epoch'|''"),
+    ("interval", "'1'|'-1 2:03'|1"), ("interval hour", "'1'"), ("bytea", #"'\x00ff'|'a\000'|'\x0'"#),
+    ("json", #"'{"a" : 1}'|'{'|1"#), ("jsonb", #"'{"b":1,"a":[1.0]}'|'"\u0000"'|true"#), ("inet", "'::1'|'x'"),
+    ("int[]", "'{1,NULL}'|'[0:0]={1}'|'{x}'"), ("varchar(2)[]", "'{ab}'|'{abc}'"), ("text[]", "'{{a},{b}}'"),
+    ("numeric(3, 1)", "1.25::numeric|100.0::numeric"), ("varchar(2)", "'abc'::varchar(2)|'abc'::varchar"),
+  ])
+  func lateRowsAreReadAsASingleOneIs(type: String, constants: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines("SET TimeZone = '+05'; SET DateStyle = 'ISO, DMY'; CREATE TABLE t (v \(type))")
+    _ = session.lines("BEGIN; SAVEPOINT empty")
+    for constant in constants.split(separator: "|") {
+      let answers = [0, 1, 20].map { before in
+        defer { _ = session.lines("ROLLBACK TO empty") }
+        let rows = String(repeating: "(NULL), ", count: before)
+        let answer = session.lines("INSERT INTO t VALUES \(rows)(\(constant))")
+        return answer == ["INSERT 0 \(before + 1)"] ? session.lines("SELECT v FROM t WHERE v IS NOT NULL") : [answer[0]]
+      }
+      #expect(Set(answers).count == 1, "\(constant): \(answers)")
+    }
+  }
+
   @Test func errorsPointAtTheRow() throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t (a int PRIMARY KEY, b varchar(3) NOT NULL, c text)")

@@ -369,12 +369,15 @@ extension DefinitionRunner {
     }
     var record = table.record
     if let index = record.foreignKeys.firstIndex(where: { $0.name == name.text }) {
-      guard let parent = try catalog().tables[record.foreignKeys[index].referencedTable] else { return }
+      guard !record.foreignKeys[index].isValidated,
+        let parent = try catalog().tables[record.foreignKeys[index].referencedTable]
+      else { return }
       try validating(table) { () throws(SQLError) in
         try validate(record.foreignKeys[index], table, parent, isEnforced: true)
       }
       record.foreignKeys[index].isValidated = true
     } else if let index = record.checks.firstIndex(where: { $0.name == name.text }) {
+      guard !record.checks[index].isValidated else { return }
       try validating(table) { () throws(SQLError) in try requireAllRows(of: table, obey: record.checks[index]) }
       record.checks[index].isValidated = true
     } else {

@@ -78,7 +78,10 @@ extension DefinitionRunner {
     try forChildren(of: table) { (child) throws(SQLError) in
       try self.adding(column.name, to: child) { () throws(SQLError) in try self.addInherited(column, value, child) }
     }
-    try addConstraints(constraints, to: table.id, isNew: false)
+    // A column of nulls refers to nothing, as a new table does.
+    let isBlank = value.volatility != .volatile && column.generated == nil && column.missing.isNull
+    let onlyRefers = constraints.allSatisfy { if case .foreignKey = $0.kind { true } else { false } }
+    try addConstraints(constraints, to: table.id, isNew: isBlank && onlyRefers)
   }
 
   /// Adds a column of the parent to a table.
@@ -289,7 +292,7 @@ extension DefinitionRunner {
       return true
     }
     // Migrations validate such a check first, so that writers need not wait while the rows are read.
-    if table.checks.contains(where: { $0.isValidated && proves($0.expression.tree) }) {
+    if column.notNull || table.checks.contains(where: { $0.isValidated && proves($0.expression.tree) }) {
       return try change(name, table) { $0.notNull = true }
     }
     try forEachRow(table, reading: [column.place]) { (row, _) throws(SQLError) in

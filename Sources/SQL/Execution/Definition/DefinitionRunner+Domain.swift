@@ -198,7 +198,7 @@ extension DefinitionRunner {
           "cannot alter type \"\(type.name)\" because column \"\(table.name).\(array.name)\" uses it")
       }
       try lockForChange(table)
-      try forEachRow(table) { (row, _) throws(SQLError) in
+      try forEachRow(table, reading: columns.map(\.place)) { (row, _) throws(SQLError) in
         for column in columns { try body(row[column.place], table, column, evaluator) }
       }
     }

@@ -226,7 +226,10 @@ extension DefinitionRunner {
 
   /// Checks that all rows of `table`, a new partition, are its own.
   func checkRows(ofPartition table: TableDescriptor) throws(SQLError) {
-    try checkRows(table) { name in "partition constraint of relation \"\(name)\" is violated by some row" }
+    let planner = session.makePlanner(try session.makeBinder())
+    try checkRows(table, unless: planner.keepsToBounds) { name in
+      "partition constraint of relation \"\(name)\" is violated by some row"
+    }
   }
 
   /// The rows that a new partition takes must not lie in the DEFAULT partition.
@@ -235,18 +238,25 @@ extension DefinitionRunner {
     guard let map = catalog.partitions[parent], let place = map.fallback, map.partitions[place] != id,
       let table = catalog.tables[map.partitions[place]]
     else { return }
-    try checkRows(table) { name in
+    let (planner, partition) = (session.makePlanner(try session.makeBinder()), try self.table(id))
+    func isApart(_ leaf: TableDescriptor) -> Bool { planner.hasNoRows(leaf, of: partition) }
+    try checkRows(table, unless: isApart) { name in
       "updated partition constraint for default partition \"\(name)\" would be violated by some row"
     }
   }
 
-  private func checkRows(_ table: TableDescriptor, _ message: (String) -> String) throws(SQLError) {
+  /// - Parameter isProven: migrations validate a check first, so that writers need not wait while the rows are read.
+  private func checkRows(
+    _ table: TableDescriptor, unless isProven: (TableDescriptor) -> Bool, _ message: (String) -> String
+  ) throws(SQLError) {
     let (_, evaluator) = try makeEvaluator()
     for leaf in try catalog().members(of: table) {
       try lockForChange(leaf)
-      guard let constraint = try PartitionConstraint(leaf, try session.makeBinder()) else { continue }
+      guard !isProven(leaf), let constraint = try PartitionConstraint(leaf, try session.makeBinder()),
+        !constraint.alwaysHolds
+      else { continue }
       let schema = try catalog().schema(leaf.schema)?.name
-      try forEachRow(leaf) { (row, _) throws(SQLError) in
+      try forEachRow(leaf, reading: constraint.sources) { (row, _) throws(SQLError) in
         evaluator.arena.reset()
         guard unsafe try constraint.holds(row, &evaluator.context) else {
           throw SQLError(.checkViolation, message(leaf.name), schema: schema, table: leaf.name)

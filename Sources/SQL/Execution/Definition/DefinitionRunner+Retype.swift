@@ -36,10 +36,12 @@ extension DefinitionRunner {
       try mayRetype(column, table, type)
       if column.type == type, using == nil { continue }
       let value = try self.value(of: column, as: type, using, table, binder)
+      let ignoresZone = try self.ignoresZone(of: column, table)
       changes.append(
         Retyping(
           name: name, column: column, type: type, value: try CompiledExpression(value.withoutPositions),
-          isWidening: value.isPlainCast(of: column) && type.widens(column.type),
+          isWidening: value.isPlainCast(of: column, ignoresZone: ignoresZone)
+            && type.widens(column.type, ignoresZone: ignoresZone),
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
     rewritten[id] = try write(changes, table)
@@ -126,12 +128,12 @@ extension DefinitionRunner {
     let shape = TableDescriptor(record, indexes: [])
     let indexes = try table.indexes.map { (index) throws(SQLError) in try retyped(index, for: shape) }
     try checkExpressions(over: shape)
-    // What is computed of a column may go by its type.
+    // Another type may find another function of the user's.
     let staysInPlace =
       changes.allSatisfy(\.isWidening)
-      && (changes.allSatisfy { $0.type.id == $0.column.type.id } || !computes(table))
+      && (changes.allSatisfy { $0.type.id == $0.column.type.id } || !computes(table, by: \.callsUsersFunction))
       && zip(indexes.flatMap(\.keys), table.indexes.flatMap(\.keys)).allSatisfy {
-        $0.type.id == $1.type.id || $0.type.widens($1.type)
+        $0.type.id == $1.type.id || $0.type.widens($1.type, ignoresZone: true)
       }
     if staysInPlace {
       try lockForChange(table)
@@ -189,14 +191,24 @@ extension DefinitionRunner {
     }
   }
 
-  /// Whether the table keeps anything that a function of the user's has made of its columns: another type may find another.
-  private func computes(_ table: TableDescriptor) -> Bool {
+  /// Whether a timestamp is the same with and without its zone: in UTC, where nothing is computed of it or compared with it.
+  private func ignoresZone(of column: ColumnDescriptor, _ table: TableDescriptor) throws(SQLError) -> Bool {
+    guard [.timestamp, .timestamptz].contains(column.type.id), session.textFormat.timeZone.isUTC,
+      column.generated == nil
+    else { return false }
+    let keys =
+      try table.foreignKeys.flatMap(\.columns) + catalog().references(to: table).flatMap(\.key.referencedColumns)
+    return !keys.contains(column.number) && !computes(table) { $0.columnsUsed.contains(column.place) }
+  }
+
+  /// Whether an index, a generated column or a check of the table has such an expression.
+  private func computes(_ table: TableDescriptor, by isSuch: (TypedExpression) -> Bool) -> Bool {
     let indexed = table.indexes.flatMap { $0.keys.map(\.expression) + [$0.predicate] }
     guard let binder = try? session.makeBinder() else { return true }
     return (indexed + table.live.map(\.generated) + table.checks.map(\.expression)).contains { stored in
       guard let stored else { return false }
       guard let bound = try? binder.rowValue(stored.tree, table, .check) else { return true }
-      return bound.callsUsersFunction
+      return isSuch(bound)
     }
   }
 
@@ -245,15 +257,19 @@ extension DefinitionRunner {
 
 extension SQLType {
   /// Whether it has every value of `other`, in the same bytes.
-  fileprivate func widens(_ other: SQLType) -> Bool {
+  fileprivate func widens(_ other: SQLType, ignoresZone: Bool) -> Bool {
     // A domain has checks.
     guard self == base, other == other.base else { return false }
+    if id == other.id, modifier < 0 || modifier == other.modifier { return true }
     switch (other.id, id) {
     case (.text, .text), (.text, .varchar), (.varchar, .text), (.varchar, .varchar):
       return (characterLimit ?? .max) >= (other.characterLimit ?? .max)
     case (.numeric, .numeric):
       guard let new = numericPrecisionAndScale else { return true }
       return other.numericPrecisionAndScale.map { $0.scale == new.scale && $0.precision <= new.precision } ?? false
+    case (.timestamp, .timestamp), (.timestamptz, .timestamptz), (.time, .time), (.timetz, .timetz),
+      (.timestamp, .timestamptz), (.timestamptz, .timestamp):
+      return (id == other.id || ignoresZone) && (modifier < 0 || modifier >= (other.modifier < 0 ? 6 : other.modifier))
     default: return false
     }
   }
@@ -261,11 +277,12 @@ extension SQLType {
 
 extension TypedExpression {
   /// Whether it is the column under at most a cast and a modifier: `USING name::varchar(80)`, as migrations write it.
-  fileprivate func isPlainCast(of column: ColumnDescriptor) -> Bool {
+  fileprivate func isPlainCast(of column: ColumnDescriptor, ignoresZone: Bool) -> Bool {
     switch node {
     case .column(let place): place == column.place
-    case .cast(let inner, .relabel), .cast(let inner, .modifier):
-      type.widens(column.type) && inner.isPlainCast(of: column)
+    case .cast(_, .function) where !ignoresZone: false
+    case .cast(let inner, .relabel), .cast(let inner, .modifier), .cast(let inner, .function):
+      type.widens(column.type, ignoresZone: ignoresZone) && inner.isPlainCast(of: column, ignoresZone: ignoresZone)
     default: false
     }
   }
