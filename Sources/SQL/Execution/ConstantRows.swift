@@ -218,7 +218,10 @@ final class ConstantRowsSource: EvaluatingSource {
       if let constant = row[index].storedConstant(arena) {
         frame[slots[index]] = constant.value(in: arena)
       } else {
-        frame[slots[index]] = unsafe try CompiledExpression(row[index]).value(frame, &context).copied(into: arena)
+        // The value may be one of its constants.
+        let compiled = try CompiledExpression(row[index])
+        defer { withExtendedLifetime(compiled) {} }
+        frame[slots[index]] = unsafe try compiled.value(frame, &context).copied(into: arena)
       }
     }
   }

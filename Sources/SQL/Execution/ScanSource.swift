@@ -21,7 +21,7 @@ class TableSource: EvaluatingSource {
   private final let round: Round?
   final let filterPlaces: [Int]
   final let otherPlaces: [Int]
-  /// A subquery or a user's function fetches other rows, after which the one that is tested is lent no more.
+  /// A subquery, a user's function or one of large objects fetches other rows, after which the one that is tested is lent no more.
   private final let filterFetches: Bool
   private final let filterDecoder: RowDecoder
   private final let otherDecoder: RowDecoder
@@ -46,7 +46,7 @@ class TableSource: EvaluatingSource {
     filter = try plan.filter.map { (f) throws(SQLError) in
       round == nil ? try CompiledExpression(f, asCondition: true) : try state.compile(condition: f, round: round)
     }
-    filterFetches = plan.filter.map { $0.hasSubplan || $0.callsUsersFunction } ?? false
+    filterFetches = plan.filter.map { $0.hasSubplan || $0.callsUsersFunction || $0.callsVolatile } ?? false
     filterPlaces = plan.filterPlaces
     otherPlaces = plan.otherPlaces
     filterDecoder = RowDecoder(layout, columns: filterPlaces)

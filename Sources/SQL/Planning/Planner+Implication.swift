@@ -31,8 +31,16 @@ extension Planner {
 
   /// Those that are false for no row.
   private func trustedChecks(of table: TableDescriptor) -> [TypedExpression] {
-    table.checks.filter(\.isValidated).compactMap { try? binder.rowCondition($0.expression.tree, table, .check) }
-      .filter { $0.volatility == .immutable }
+    table.checks.filter(\.isValidated).compactMap { check in
+      func bind() -> TypedExpression? { try? binder.rowCondition(check.expression.tree, table, .check) }
+      guard let bound = bind(), bound.volatility == .immutable else { return nil }
+      guard bound.columnsUsed.contains(where: { table.columns[$0].type.id == .timestamptz }) else { return bound }
+      // Earlier programs have stored instants without a zone: those are others for each session.
+      let zone = binder.resolver.format.timeZone
+      defer { binder.resolver.format.timeZone = zone }
+      binder.resolver.format.timeZone = .fixed(1)
+      return bind()?.isSame(as: bound) == true ? bound : nil
+    }
   }
 
   // MARK: Partitions

@@ -19,7 +19,10 @@ extension SQLSession {
     var queue = checks
     while !queue.isEmpty {
       lateChecks.events = queue.events
-      try queue.forEach { (check) throws(SQLError) in try run(check, transaction) }
+      let areSingle = try queue.count > 16 ? areAllSingle(queue, transaction) : false
+      try queue.forEach { (check) throws(SQLError) in
+        if !areSingle || !check.rule.isUnique { try run(check, transaction) }
+      }
       // What a foreign key's action brings about comes after all that the statement itself does: another of its actions may yet
       // take away a row that is in the way, and a chain of any length takes no stack.
       (queue, lateChecks) = (lateChecks, CheckQueue())

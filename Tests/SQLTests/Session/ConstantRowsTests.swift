@@ -74,6 +74,12 @@ import Testing
     }
   }
 
+  @Test func aComputedConstantOutlivesItsProgram() throws {
+    let (session, text) = (try TestSQL().session(), String(repeating: "abcdefgh", count: 4))
+    let rows = "(CASE WHEN random() < 2 THEN '\(text)' END)" + String(repeating: ", (NULL)", count: 20)
+    #expect(session.lines("CREATE TABLE t (v text); INSERT INTO t VALUES \(rows); SELECT max(v) FROM t").last == text)
+  }
+
   @Test func errorsPointAtTheRow() throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t (a int PRIMARY KEY, b varchar(3) NOT NULL, c text)")

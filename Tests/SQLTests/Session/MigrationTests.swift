@@ -105,6 +105,34 @@ import Values
     #expect(session.lines("UPDATE t SET r = 2")[0].hasPrefix("ERROR 23503"))
   }
 
+  @Test func constantsGetAZoneWithTheirColumn() throws {
+    try run(
+      """
+      CREATE TABLE t (v timestamp NOT NULL CHECK (v >= '2024-01-01')); CREATE UNIQUE INDEX ON t (v) WHERE v > '2024-01-01';
+      INSERT INTO t VALUES ('2024-01-01 01:00'); ALTER TABLE t ALTER v TYPE timestamptz; SET TimeZone = '-05';
+      CREATE TABLE p (LIKE t) PARTITION BY RANGE (v)
+      """)
+    #expect(session.lines("INSERT INTO t TABLE t")[0].hasPrefix("ERROR 23505"))
+    let attach = "ALTER TABLE p ATTACH PARTITION t FOR VALUES FROM ('2024-01-01') TO (MAXVALUE)"
+    #expect(session.lines(attach)[0].hasPrefix("ERROR 23514"))
+  }
+
+  @Test(arguments: [1, 2] as [UInt64])
+  func manyDeferrableKeysAreCheckedTogether(_ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    try run("CREATE TABLE t (id int PRIMARY KEY, a int UNIQUE DEFERRABLE, b text UNIQUE DEFERRABLE)")
+    try run("INSERT INTO t SELECT g, g * 3, g * 3 FROM generate_series(1, 100) g")
+    for _ in 0..<100 {
+      let (column, step) = (random.oneIn(2) ? "a" : "b", 1 + random.below(3))
+      let value = "CASE id WHEN \(1 + random.below(100)) THEN \(random.below(302)) ELSE id * 3 + 1 END"
+      let all = "SELECT count(DISTINCT CASE id % \(step) WHEN 0 THEN \(value) ELSE id * 3 END) FROM t"
+      let isDistinct = session.lines(all).last == "100"
+      let answer = session.lines("BEGIN; UPDATE t SET \(column) = \(value) WHERE id % \(step) = 0")
+      #expect(answer.contains { $0.hasPrefix("ERROR 23505") } != isDistinct, "seed \(seed): \(all)")
+      try run("ROLLBACK")
+    }
+  }
+
   @Test func aSequenceGoesByTodaysRightsAndSteps() throws {
     try run("CREATE SEQUENCE q; CREATE ROLE r; SELECT nextval('q'); ALTER SEQUENCE q INCREMENT 5")
     #expect(session.lines("SELECT nextval('q')") == ["nextval", "6"])

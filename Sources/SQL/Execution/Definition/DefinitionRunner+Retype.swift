@@ -45,7 +45,24 @@ extension DefinitionRunner {
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
     rewritten[id] = try write(changes, table)
+    if changes.contains(where: { $0.type.id != $0.column.type.id }) { try pinTimes(of: id) }
     try recollate(actions, id)
+  }
+
+  /// A constant beside a column that has got a zone needs one, too, or each session would read it in its own.
+  private func pinTimes(of id: ObjectID) throws(SQLError) {
+    try rewriteExpressions(of: catalog().around([id])) { (stored, site) throws(SQLError) in
+      guard site.table == id else { return stored }
+      let (tree, binder) = (try SQLParser.parseExpression(stored.text), try session.makeBinder(checksRights: false))
+      binder.meanings = Meanings()
+      binder.noteTimes()
+      guard (try? binder.bind(stored: tree, at: site)) != nil, let times = binder.meanings?.times, !times.isEmpty else {
+        return stored
+      }
+      binder.meanings = Meanings()
+      binder.meanings?.times = times
+      return binder.stored(tree)
+    }
   }
 
   /// TYPE without COLLATE is the type's own collation.
