@@ -30,6 +30,12 @@ import Testing
     #expect(command.errors.contains("unknown command .nonsense"))
   }
 
+  @Test func aRestrictedScriptRunsOnlySQL() throws {
+    let scratch = Scratch()
+    let script = "\\restrict k\nSELECT 1;\n\\echo no\n\\unrestrict x\n.print no\n\\unrestrict k\n\\echo yes\n"
+    #expect(try Synod.run([scratch.database], input: script).output == "1\nyes\n")
+  }
+
   /// Known mistakes are in no program that is built to be used.
   @Test func mutantsAreOnlyWhereTheyWereBuiltIn() throws {
     let broken = try Synod.run(["sim", "--seeds", "1..20", "--first", "--mutation", "replicationQuorumTooSmall"])

@@ -1,8 +1,9 @@
+import Glibc
 import SQL
 import Testing
 import Transactions
 
-/// Advisory locks and large objects, beside another session and beyond memory.
+/// What a session holds or remembers: advisory locks, large objects, its own deletions.
 @Suite struct SessionResourceTests {
   @Test(arguments: ["", "_shared"], ["", "_shared"])
   func oneModeOfAnAdvisoryLockOutlastsTheOther(first: String, released: String) throws {
@@ -15,6 +16,29 @@ import Transactions
     #expect(other.lines("SELECT pg_try_advisory_lock(-1, -2), pg_try_advisory_lock(0, -2)").last == "f | t")
     _ = own.lines("SELECT pg_advisory_unlock\(opposite(released))(-1, -2)")
     #expect(other.lines("SELECT pg_try_advisory_lock(-1, -2)").last == "t")
+  }
+
+  @Test func aWriteToALargeObjectKeepsWhatItWaitedFor() throws {
+    let sql = try TestSQL()
+    let (first, second) = (sql.session(), LocalSession(sql, []))
+    defer { second.close() }
+    for text in ["SELECT lo_from_bytea(7, '..')", "BEGIN; SELECT lo_put(7, 0, 'a')"] { _ = first.lines(text) }
+    second.submit("SELECT lo_put(7, 1, 'b')")
+    while second.answer == nil, !second.isWaiting { sched_yield() }
+    _ = first.lines("COMMIT")
+    while second.answer == nil { sched_yield() }
+    #expect(first.lines("SELECT encode(lo_get(7), 'escape')").last == "ab")
+  }
+
+  @Test func aRollbackBringsBackRowsThatWerePassedOver() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 300)")
+    let steps = [
+      ("BEGIN; DELETE FROM t WHERE id < 100", "100"), ("SAVEPOINT s; INSERT INTO t VALUES (5)", "5"),
+      ("ROLLBACK TO s", "100"),
+      ("DELETE FROM t WHERE id < 200", "200"), ("ROLLBACK TO s", "100"),
+    ]
+    for (step, least) in steps { #expect(session.lines("\(step); SELECT min(id) FROM t").last == least) }
   }
 
   @Test func largeObjectsOutgrowMemory() throws {
