@@ -54,6 +54,7 @@ struct MoveCommand: ParsableCommand {
       } else {
         let plan = try MovePlan(move.source)
         try show(plan)
+        say("waiting for the transactions that are open or prepared there")
         try move.begin(plan)
         say("\(plan.tables.count) tables are made; their rows are copied")
       }
@@ -77,13 +78,14 @@ struct MoveCommand: ParsableCommand {
     for refusal in plan.refusals {
       let statement = refusal.statement.split(whereSeparator: \.isNewline).joined(separator: " ")
       say("not taken: \(statement.prefix(120))\n  \(refusal.error.message)")
+      if let hint = refusal.error.hint { say("  \(hint)") }
     }
     for note in plan.notes { say("not brought: \(note)") }
     if !plan.roles.isEmpty {
       say("named by policies, and so needed in the new database: \(plan.roles.joined(separator: ", "))")
     }
     for slot in plan.otherMoves {
-      say("another move keeps the old side's log. If it was given up, run there:")
+      say("a move has begun, and keeps the old side's log. Only if it was given up, run there:")
       say("  SELECT pg_drop_replication_slot('\(slot)'); DROP PUBLICATION \(slot)")
     }
     if !plan.keyless.isEmpty {
@@ -93,7 +95,8 @@ struct MoveCommand: ParsableCommand {
     guard plan.obstacles.isEmpty else { throw CommandFailure(plan.obstacles.joined(separator: "\n")) }
     let missed = plan.refusals.count(where: \.matters)
     guard missed == 0 || leaveOut || check else {
-      throw CommandFailure("\(missed) definitions are not taken here: --leave-out goes on without them")
+      throw CommandFailure(
+        "definitions that are not taken here: \(missed). --leave-out goes on without them, and their rows")
     }
   }
 
@@ -139,6 +142,6 @@ struct MoveCommand: ParsableCommand {
     try move.catchUp(show)
     for failure in try move.complete() { say("not done: \(failure)") }
     try move.finish()
-    say("moved: everything that was committed there is here")
+    say("moved: the tables that were brought have everything that was committed there")
   }
 }

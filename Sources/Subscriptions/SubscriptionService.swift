@@ -97,7 +97,14 @@ package final class SubscriptionService: SubscriptionProvider {
     thread.wake()
   }
 
-  package var statuses: [SubscriptionStatus] { state.withLock { $0.workers.values.map(\.status) } }
+  package var statuses: [SubscriptionStatus] {
+    let leads = database.leads
+    return state.withLock { state in
+      // The error that has disabled one names what to skip.
+      let failed = state.last.values.filter { leads && $0.phase == .waiting && state.workers[$0.subscription] == nil }
+      return state.workers.values.map(\.status) + failed
+    }
+  }
 
   // MARK: For SQL
 

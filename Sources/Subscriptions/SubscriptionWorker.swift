@@ -118,7 +118,8 @@ final class SubscriptionWorker: Sendable {
     }
     guard last != error else { return }
     let more = ([error.detail].compactMap(\.self) + error.context).map { "\n  \($0)" }.joined()
-    log("subscription \"\(subscription.name)\" waits and tries again: \(error.state.rawValue) \(error.message)\(more)")
+    let what = subscription.stopsOnError && !error.isOfConnection ? "has failed" : "waits and tries again"
+    log("subscription \"\(subscription.name)\" \(what): \(error.state.rawValue) \(error.message)\(more)")
   }
 
   private func disable() {

@@ -112,6 +112,21 @@ import Testing
   }
 
   /// What one schema calls in another, what hides behind the system's names, keys that a table needs no more.
+  @Test func dumpsTheTriggersOfEachPartition() throws {
+    let (original, copy) = (try Copy(), try Copy())
+    _ = original.run(
+      """
+      CREATE TABLE c (k int) PARTITION BY LIST (k); CREATE TABLE b PARTITION OF c DEFAULT PARTITION BY LIST (k);
+      CREATE TABLE a PARTITION OF b DEFAULT; CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+      CREATE TRIGGER r AFTER INSERT ON c FOR EACH ROW EXECUTE FUNCTION f();
+      CREATE TRIGGER s AFTER INSERT ON c EXECUTE FUNCTION f(); CREATE TRIGGER s AFTER INSERT ON b EXECUTE FUNCTION f();
+      ALTER TABLE c ENABLE ALWAYS TRIGGER r; ALTER TABLE b DISABLE TRIGGER r; ALTER TABLE a ENABLE TRIGGER r
+      """)
+    _ = copy.run(try original.dump())
+    let states = "SELECT string_agg(tgenabled::text, '' ORDER BY tgname, tgrelid::regclass::text) FROM pg_trigger"
+    #expect(copy.run(states).contains("ODAOO"))
+  }
+
   @Test func dumpsWhatNamesMean() throws {
     let original = try Copy()
     for statement in [

@@ -90,6 +90,7 @@ import Values
     try pair.subscriber.execute("ALTER SUBSCRIPTION s ENABLE")
     try #require(try pair.awaited("SELECT subenabled FROM pg_subscription", ["f"]) == nil)
     #expect(try Pair.rows(pair.subscriber, "SELECT count(*) FROM t") == ["50"])
+    #expect(try Pair.rows(pair.subscriber, Self.state) == ["23505"])
   }
 
   @Test(arguments: [

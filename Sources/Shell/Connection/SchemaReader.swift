@@ -438,21 +438,37 @@ extension SchemaReader {
       JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
       WHERE NOT t.tgisinternal AND \(Self.ours) AND NOT (c.relispartition AND EXISTS (SELECT 1 \
       FROM pg_catalog.pg_inherits i JOIN pg_catalog.pg_trigger u ON u.tgrelid = i.inhparent AND u.tgname = t.tgname \
-      WHERE i.inhrelid = c.oid)) ORDER BY n.nspname, c.relname, t.tgname
+      WHERE i.inhrelid = c.oid AND u.tgtype & 1 = 1)) ORDER BY n.nspname, c.relname, t.tgname
       """
     ).map { row in
       let table = Self.qualified(row[1] ?? "", row[0] ?? "")
       var statements = [row[3] ?? ""]
-      let states = ["D": "DISABLE", "R": "ENABLE REPLICA", "A": "ENABLE ALWAYS"]
-      if let state = states[row[4] ?? ""] {
-        statements.append("ALTER TABLE \(table) \(state) TRIGGER \(SQLWriter.quoted(row[2] ?? ""))")
-      }
+      if row[4] != "O" { statements.append(Self.switching(row[2], on: table, to: row[4])) }
       let forReplicas = row[4] == "R" || row[4] == "A" ? statements.last : nil
       if let text = row[5] {
         statements.append(Self.comment("TRIGGER", "\(SQLWriter.quoted(row[2] ?? "")) ON \(table)", text))
       }
       return (table, statements, forReplicas)
     }
+  }
+
+  private static func switching(_ trigger: String?, on table: String, to state: String?) -> String {
+    let verb = ["D": "DISABLE", "R": "ENABLE REPLICA", "A": "ENABLE ALWAYS"][state ?? ""] ?? "ENABLE"
+    return "ALTER TABLE \(table) \(verb) TRIGGER \(SQLWriter.quoted(trigger ?? ""))"
+  }
+
+  /// Switches the triggers of partitions that differ from their tables', from the top down.
+  func partitionTriggerStates() throws(DatabaseError) -> [String] {
+    try ask(
+      """
+      SELECT n.nspname, c.relname, t.tgname, t.tgenabled \
+      FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid \
+      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace JOIN pg_catalog.pg_inherits i ON i.inhrelid = c.oid \
+      JOIN pg_catalog.pg_trigger u ON u.tgrelid = i.inhparent AND u.tgname = t.tgname \
+      WHERE c.relispartition AND t.tgenabled <> u.tgenabled AND u.tgtype & 1 = 1 AND \(Self.ours) \
+      ORDER BY (SELECT count(*) FROM pg_catalog.pg_partition_ancestors(c.oid)), 1, 2, 3
+      """
+    ).map { Self.switching($0[2], on: Self.qualified($0[1] ?? "", $0[0] ?? ""), to: $0[3]) }
   }
 
   /// Row-level security: the policies of tables, and what makes them count.

@@ -24,7 +24,7 @@ package struct SchemaScript {
   package private(set) var beforeRows: [String] = []
   /// What is faster, or possible at all, when rows are there.
   package private(set) var afterRows: [String] = []
-  /// Those of `afterRows` that have triggers fire for what a subscription brings.
+  /// Those of `afterRows` that have triggers fire for what a subscription brings, and those that must follow them.
   package private(set) var replicaTriggers: [String] = []
   package private(set) var comments: [String] = []
   /// Of the whole database alone, like what follows.
@@ -73,9 +73,9 @@ package struct SchemaScript {
     afterRows += tables.flatMap(\.laterStatements) + sequences.flatMap(\.laterStatements)
     afterRows += try reader.replicaIdentities().filter { isWanted($0.table) }.map(\.statement)
     if isWhole {
-      let triggers = try reader.triggers()
-      afterRows += try triggers.flatMap(\.statements) + reader.policies()
-      replicaTriggers = triggers.compactMap(\.forReplicas)
+      let (triggers, states) = (try reader.triggers(), try reader.partitionTriggerStates())
+      afterRows += try triggers.flatMap(\.statements) + states + reader.policies()
+      replicaTriggers = triggers.compactMap(\.forReplicas) + states
     }
     comments = try reader.comments().filter { isWanted($0.relation) }.map(\.statement)
     guard isWhole else { return }

@@ -118,6 +118,10 @@ package struct MovePlan {
     if try source.value("SHOW wal_level") != "logical" {
       found.append("wal_level must be logical there: ALTER SYSTEM SET wal_level = logical, and restart it")
     }
+    if try source.value("SHOW default_transaction_read_only") == "on" {
+      found.append(
+        "the old database only reads, as after a switch: to move it again, RESET default_transaction_read_only there")
+    }
     let slots = Int(try source.value("SHOW max_replication_slots")) ?? 0
     let used = Int(try source.value("SELECT count(*) FROM pg_catalog.pg_replication_slots")) ?? 0
     if used + 2 > slots {
