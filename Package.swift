@@ -266,7 +266,8 @@ if let suite = Context.environment["SYNOD_SUITE"], !suite.isEmpty {
   }
   need(suite)
   package.targets.removeAll { !needed.contains($0.name) }
-  package.products = []
+  // Tests find the program by its name.
+  package.products.removeAll { $0.name != "synod" || !needed.contains("Command") }
   package.dependencies.removeAll { dependency in
     guard case .sourceControl(_, let location, _) = dependency.kind else { return false }
     return !packages.contains { location.hasSuffix("/" + $0) }

@@ -124,7 +124,7 @@ import Testing
       return answer.status == 0 ? "done" : answer.errors
     }
     _ = try ask(
-      old, "CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 0); ALTER TABLE t REPLICA IDENTITY NOTHING",
+      old, "CREATE TABLE t (id int UNIQUE, n int DEFAULT 0)",
       "CREATE FUNCTION up() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := NEW.n + 1; RETURN NEW; END'",
       "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION up(); ALTER TABLE t ENABLE ALWAYS TRIGGER g",
       "CREATE ROLE app LOGIN REPLICATION; CREATE POLICY p ON t TO app USING (false); INSERT INTO t VALUES (1)",
