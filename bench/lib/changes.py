@@ -17,7 +17,7 @@ SUBSCRIBED = "Rows that a subscription takes from PostgreSQL, served"
 ROWS = "INSERT INTO taken SELECT g, g % 1000, g / 4.0, md5(g::text), now() FROM generate_series({first}, {last}) g"
 # What the publisher does while the subscription is disabled; without anything, the table is copied.
 TAKEN = {
-    "the first copy": None,
+    "rows that are there": None,
     "inserts": ROWS.format(first="-{count}", last=-1),
     "updates": "UPDATE taken SET amount = amount + 1",
     "deletes": "DELETE FROM taken",
@@ -101,7 +101,7 @@ def catch_up(world, system, rows, count):
 
 
 def subscribed(world, system: str, change: str | None, count: int) -> dict:
-    publisher, server = server_of(world, "postgresql", "publisher"), server_of(world, system)
+    publisher, server = server_of(world, "postgresql", "source"), server_of(world, system)
 
     def both(*statements: str) -> list:
         return [cases.psql(each, *statements) for each in (publisher, server)]

@@ -30,6 +30,9 @@ def choose(options):
         # Without pgbench nothing that is served can be asked.
         if case.group not in ("embedded", "growth") and options.no_install and not options.list and not shutil.which("pgbench"):
             continue
+        # PostgreSQL is the publisher of both.
+        if case.group == "subscriptions" and "postgresql" not in case.systems:
+            continue
         if wanted and case.systems:
             chosen.append(case)
     return chosen
