@@ -15,7 +15,7 @@ extension Binder {
     case .boolean(let value): return .constant(.bool(value), .bool, at: position)
     case .number(let text): return try number(text, at: position)
     case .string(let text):
-      if let word = Bytes.with(text, { $0.passingWord }) {
+      if let word = text.passingWord {
         mayPass = true
         if word == .first { namesTime = true }
       }

@@ -11,6 +11,13 @@ enum PassingWord {
   fileprivate static let longestTextBytes = 4096
 }
 
+extension String {
+  var passingWord: PassingWord? {
+    // A constant may have hundreds of megabytes.
+    Bytes.with(Array(utf8.prefix(PassingWord.longestTextBytes + 1))) { $0.passingWord }
+  }
+}
+
 extension Bytes {
   var passingWord: PassingWord? {
     let end = Swift.min(count, PassingWord.longestTextBytes)

@@ -65,6 +65,7 @@ final class SessionNotifications {
 
   func goBack(to mark: Mark) {
     wishes.removeLast(max(0, wishes.count - mark.wishes))
+    // Many are dropped without hashing each; the room for a few stays for the next transaction.
     if mark.texts == 0, known.count > 8 { known = [] }
     while texts.count > mark.texts {
       let text = texts.removeLast()

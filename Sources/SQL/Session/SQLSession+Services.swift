@@ -210,9 +210,7 @@ extension SQLSession: StatementServices {
     try pending.forEach { (check) throws(SQLError) in
       try checkInterrupt()
       if isReplica, check.rule.isReference { return }
-      if deferredChecks.isDeferred(check.rule)
-        || appliesRow && check.rule.deferrable != nil && check.rule.trigger == nil
-      {
+      if deferredChecks.isDeferred(check.rule) || appliesRow && check.rule.isUnique {
         try requireUnrestricted(to: "fire deferred trigger")
         try add(check, to: &deferredChecks.queue)
       } else if isActingForKey {
