@@ -56,7 +56,8 @@ class Cluster(machine.Server):
                     self.port = node["port"]
                     return node
             time.sleep(0.02)
-        raise RuntimeError(f"{self.name}: no leader within {seconds} s: {self.world.log_tail(self.nodes[0]['name'])}")
+        logs = "".join(f"\n{node['name']}: {self.world.log_tail(node['name'])}" for node in self.nodes)
+        raise RuntimeError(f"{self.name}: no leader within {seconds} s:{logs}")
 
     def sent_bytes(self):
         """Bytes that the leader's process has sent to the other nodes over the connections that are open, or None."""

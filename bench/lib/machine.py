@@ -1,8 +1,10 @@
 """The machine, the peers' programs, and the servers: everything that a case needs to run."""
 import glob
+import itertools
 import json
 import os
 import pwd
+import random
 import re
 import shutil
 import signal
@@ -15,6 +17,10 @@ PACKAGES = [
     "postgresql-15", "postgresql-client-15", "etcd-server", "sqlite3", "libsqlite3-dev", "rocksdb-tools", "liblmdb-dev",
     "redis-server", "redis-tools", "iproute2", "build-essential",
 ]
+# Below the ports that the system gives away, of which any connection could take one before its server has started or while
+# it is down; above those of `synod torture`.
+PORTS = range(32_000, 32_768)
+NEXT_PORTS = itertools.cycle(random.sample(PORTS, len(PORTS)))
 
 
 def say(text):
@@ -55,10 +61,16 @@ def build(here, folder=".build", flags=(), environment=None):
     return os.path.join(root, folder, "release", "synod")
 
 
-def free_port():
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return listener.getsockname()[1]
+def free_port() -> int:
+    """A port that nobody has, and another one each time: several are asked for before the first is bound."""
+    for port in itertools.islice(NEXT_PORTS, len(PORTS)):
+        with socket.socket() as listener:
+            try:
+                listener.bind(("127.0.0.1", port))
+            except OSError:
+                continue
+        return port
+    raise RuntimeError(f"no port is free from {PORTS[0]} to {PORTS[-1]}")
 
 
 def output(command, **extra):
