@@ -9,6 +9,7 @@ SYSTEMS = ["synod", "etcd"]
 
 def coordination(options):
     small = options.small
+    crowds = (1,) if small else (1, 32)
     cases = []
     for what, title, counts, how in [
         ("lock", "Lock and unlock, served", (1, 32), "v3lockpb.Lock, each client a name of its own"),
@@ -16,6 +17,13 @@ def coordination(options):
         ("swap", "Compare and swap, served", (1, 32), "a Txn that compares a key's revision and writes it, each client a key of its own"),
         ("event", "From a put until a watch has told of it, served", (1, 32),
          "a put, and the event on another connection: both ways and the commit"),
+        ("previous", "From a swap until a watch has told what it replaced, served", crowds,
+         "Kubernetes' way: a Txn that compares a revision and puts or else reads, and a watch of a prefix with prev_kv"),
+        ("get", "Range of one key, served", crowds, "linearizable, at random among 1,000 keys with values of 256 bytes"),
+        ("list", "Range of 100 keys by their prefix, served", crowds, "linearizable, among 1,000 keys with values of 256 bytes"),
+        ("page", "Range of the first 10 of 1,000 keys, served", crowds, "linearizable, with a limit: the answer counts all keys"),
+        ("cycle", "Put and delete a new key, served", crowds, "a Put and a DeleteRange: two commits"),
+        ("batch", "Eight puts in a transaction, served", crowds, "a Txn without comparisons, each client keys of its own"),
     ]:
         for clients in counts:
             cases.append(Case(

@@ -4,6 +4,12 @@
 //   etcd_calls queue PORT CLIENTS SECONDS      the same with one name for all
 //   etcd_calls swap PORT CLIENTS SECONDS       write a key of one's own if it has the revision that one knows
 //   etcd_calls event PORT CLIENTS SECONDS      put a key, until a watch on another connection has told of it
+//   etcd_calls previous PORT CLIENTS SECONDS   the same as Kubernetes does it: swap or else read, and a watch of a prefix with prev_kv
+//   etcd_calls get PORT CLIENTS SECONDS        read one of 1,000 keys with values of 256 bytes, which are put before the time runs
+//   etcd_calls list PORT CLIENTS SECONDS       read 100 of them by their prefix
+//   etcd_calls page PORT CLIENTS SECONDS       read the first 10 of them, and the count of all
+//   etcd_calls cycle PORT CLIENTS SECONDS      put a new key and delete it
+//   etcd_calls batch PORT CLIENTS SECONDS      put 8 keys of one's own in one transaction
 //   etcd_calls watch PORT WATCHES SECONDS      so many watches of one key, which one client writes: events told
 //   etcd_calls grant PORT LEASES               grant so many leases, by 32 clients
 //   etcd_calls keep PORT LEASES SECONDS        the same, and then a sign of life for each in turn, by 32 clients
@@ -18,6 +24,7 @@
 #include <unistd.h>
 
 enum { data_frame = 0, head_frame = 1, reset_frame = 3, settings_frame = 4, ping_frame = 6, goaway_frame = 7, window_frame = 8 };
+enum { greatest_frame_size = 1 << 14, greatest_message_size = 1 << 15 };
 
 struct line {
   int fd;
@@ -98,12 +105,15 @@ static void begin_call(struct line *l, const char *method) {
 }
 
 static void say(struct line *l, const uint8_t *message, size_t size, int is_last) {
-  uint8_t all[1024];
-  frame(all, data_frame, is_last, l->stream, size + 5);
+  uint8_t all[14 + greatest_message_size];
   uint8_t prefix[5] = {0, 0, 0, size >> 8, size};
   memcpy(all + 9, prefix, 5);
   memcpy(all + 14, message, size);
-  write_all(l, all, size + 14);
+  // The head of a further frame takes the place of bytes that are sent.
+  for (size_t at = 0, left = size + 5, part; left; at += part, left -= part) {
+    part = left < greatest_frame_size ? left : greatest_frame_size;
+    write_all(l, all + at, frame(all + at, data_frame, is_last && part == left, l->stream, part) + part);
+  }
 }
 
 /// Takes one frame in.
@@ -231,17 +241,75 @@ static uint64_t grant(struct line *l) {
   return id;
 }
 
+static size_t put_text(uint8_t *to, int field, const char *value) { return put_bytes(to, field, value, strlen(value)); }
+
+/// A key and the end of a range, for all that begin so.
+static size_t put_prefix(uint8_t *to, const char *prefix) {
+  size_t size = put_text(to, 1, prefix);
+  size += put_text(to + size, 2, prefix);
+  to[size - 1]++;
+  return size;
+}
+
+static size_t put_pair(uint8_t *to, const char *key, const char *value) {
+  size_t size = put_text(to, 1, key);
+  return size + put_text(to + size, 2, value);
+}
+
+/// A put among what a Txn does on success.
+static size_t put_success(uint8_t *to, const char *key, const char *value) {
+  uint8_t pair[384], operation[400];
+  return put_bytes(to, 2, operation, put_bytes(operation, 2, pair, put_pair(pair, key, value)));
+}
+
 static void put(struct line *l, const char *key, const char *value) {
   uint8_t message[256];
-  size_t size = put_bytes(message, 1, key, strlen(key));
-  size += put_bytes(message + size, 2, value, strlen(value));
-  ask(l, "/etcdserverpb.KV/Put", message, size);
+  ask(l, "/etcdserverpb.KV/Put", message, put_pair(message, key, value));
+}
+
+/// A Txn that has to succeed, with so many operations.
+static void transact(struct line *l, const uint8_t *message, size_t size, int count) {
+  size = ask(l, "/etcdserverpb.KV/Txn", message, size);
+  if (!find(l->message + 5, size, 2, NULL, NULL)) die("txn", "the comparison has failed");
+  if (find(l->message + 5, size, 3, NULL, NULL) != count) die("txn", "a wrong number of answers");
+}
+
+/// One Txn that puts keys which a format makes of the numbers from `first` on.
+static void put_many(struct line *l, const char *format, int first, int count, const char *value) {
+  uint8_t message[greatest_message_size];
+  size_t size = 0;
+  for (int i = first; i < first + count; i++) {
+    char key[32];
+    snprintf(key, sizeof key, format, i);
+    size += put_success(message + size, key, value);
+  }
+  transact(l, message, size, count);
+}
+
+/// A Range that has to give `count` keys of `total`.
+static void range(struct line *l, const uint8_t *message, size_t size, int count, uint64_t total) {
+  uint64_t found = 0;
+  size = ask(l, "/etcdserverpb.KV/Range", message, size);
+  if (find(l->message + 5, size, 2, NULL, NULL) != count) die("range", "a wrong number of keys");
+  if (!find(l->message + 5, size, 4, &found, NULL) || found != total) die("range", "a wrong count");
+}
+
+static void connect_watch(struct line *l) {
+  connect_line(l);
+  begin_call(l, "/etcdserverpb.Watch/Watch");
+}
+
+static void say_wish(struct line *l, const uint8_t *wish, size_t size) {
+  uint8_t message[160];
+  say(l, message, put_bytes(message, 1, wish, size), 0);
+  size = hear(l);
+  if (find(l->message + 5, size, 4, NULL, NULL)) die("watch", "it was canceled");
+  drop(l, size);
 }
 
 static void say_watch(struct line *l, const char *key) {
-  uint8_t wish[128], message[160];
-  say(l, message, put_bytes(message, 1, wish, put_bytes(wish, 1, key, strlen(key))), 0);
-  drop(l, hear(l));
+  uint8_t wish[128];
+  say_wish(l, wish, put_text(wish, 1, key));
 }
 
 // What is measured.
@@ -274,7 +342,7 @@ static void *open_queuer(struct client *c) {
 static void lock(struct client *c) {
   struct participant *p = c->state;
   uint8_t message[256];
-  size_t size = put_bytes(message, 1, p->name, strlen(p->name));
+  size_t size = put_text(message, 1, p->name);
   size = ask(&p->line, "/v3lockpb.Lock/Lock", message, size + put_number(message + size, 2, p->lease));
   const uint8_t *key;
   uint64_t length;
@@ -290,32 +358,31 @@ static uint64_t revision(struct line *l) {
   return found;
 }
 
-static void *open_swapper(struct client *c) {
-  struct participant *p = participate(c);
+static struct participant *create_key(struct participant *p) {
   put(&p->line, p->name, "value");
   p->revision = revision(&p->line);
   return p;
 }
 
-static void swap(struct client *c) {
-  struct participant *p = c->state;
+static void *open_swapper(struct client *c) { return create_key(participate(c)); }
+
+static void swap_key(struct participant *p, int reads_on_failure) {
   uint8_t part[128], operation[128], message[256];
   size_t size = put_number(part, 2, 2);
-  size += put_bytes(part + size, 3, p->name, strlen(p->name));
+  size += put_text(part + size, 3, p->name);
   size += put_number(part + size, 6, p->revision);
   size_t all = put_bytes(message, 1, part, size);
-  size = put_bytes(part, 1, p->name, strlen(p->name));
-  size += put_bytes(part + size, 2, "value", 5);
-  all += put_bytes(message + all, 2, operation, put_bytes(operation, 2, part, size));
-  size = ask(&p->line, "/etcdserverpb.KV/Txn", message, all);
-  if (!find(p->line.message + 5, size, 2, NULL, NULL)) die("swap", "the comparison has failed");
+  all += put_success(message + all, p->name, "value");
+  if (reads_on_failure) all += put_bytes(message + all, 3, operation, put_bytes(operation, 1, part, put_text(part, 1, p->name)));
+  transact(&p->line, message, all, 1);
   p->revision = revision(&p->line);
 }
 
+static void swap(struct client *c) { swap_key(c->state, 0); }
+
 static void *open_listener(struct client *c) {
   struct participant *p = participate(c);
-  connect_line(&p->watch);
-  begin_call(&p->watch, "/etcdserverpb.Watch/Watch");
+  connect_watch(&p->watch);
   say_watch(&p->watch, p->name);
   return p;
 }
@@ -324,6 +391,81 @@ static void tell(struct client *c) {
   struct participant *p = c->state;
   put(&p->line, p->name, "value");
   drop(&p->watch, hear(&p->watch));
+}
+
+static void *open_controller(struct client *c) {
+  struct participant *p = participate(c);
+  uint8_t wish[128];
+  // Not below the name itself, where a key would hold the lock of that name.
+  size_t size = put_prefix(wish, strcat(p->name, "-objects/"));
+  strcat(p->name, "key");
+  create_key(p);
+  connect_watch(&p->watch);
+  say_wish(&p->watch, wish, size + put_number(wish + size, 6, 1));
+  return p;
+}
+
+static void tell_previous(struct client *c) {
+  struct participant *p = c->state;
+  swap_key(p, 1);
+  size_t size = hear(&p->watch);
+  const uint8_t *event;
+  uint64_t length;
+  if (find(p->watch.message + 5, size, 11, &length, &event) != 1) die("previous", "a wrong number of events");
+  if (!find(event, length, 3, NULL, NULL)) die("previous", "no prev_kv");
+  drop(&p->watch, size);
+}
+
+// Plain writes and reads: all that a client has is its line.
+
+static void *open_line(struct client *c) { return &participate(c)->line; }
+
+static void cycle(struct client *c) {
+  struct line *l = c->state;
+  char key[64];
+  uint8_t message[128];
+  uint64_t deleted = 0;
+  snprintf(key, sizeof key, "bench/cycle/%d/%llu", c->index, (unsigned long long)now_ns());
+  put(l, key, "value");
+  size_t size = ask(l, "/etcdserverpb.KV/DeleteRange", message, put_text(message, 1, key));
+  if (!find(l->message + 5, size, 2, &deleted, NULL) || deleted != 1) die("cycle", "a wrong number of keys was deleted");
+}
+
+enum { batch_size = 8, key_count = 1000, list_size = 100, page_size = 10, value_size = 256 };
+
+static void batch(struct client *c) { put_many(c->state, "bench/batch/%d", c->index * batch_size, batch_size, "value"); }
+
+// A key has three digits, so the first is the prefix of a list.
+#define READ_PREFIX "bench/read/"
+#define READ_KEY READ_PREFIX "%03d"
+
+static void *open_reader(struct client *c) {
+  struct line *l = open_line(c);
+  if (c->index) return l;
+  char value[value_size + 1] = {0};
+  memset(value, 'v', value_size);
+  for (int i = 0; i < key_count; i += list_size) put_many(l, READ_KEY, i, list_size, value);
+  return l;
+}
+
+static void get(struct client *c) {
+  char key[32];
+  uint8_t message[64];
+  snprintf(key, sizeof key, READ_KEY, (int)(next_random(&c->seed) % key_count));
+  range(c->state, message, put_text(message, 1, key), 1, 1);
+}
+
+static void list(struct client *c) {
+  char prefix[32];
+  uint8_t message[128];
+  snprintf(prefix, sizeof prefix, READ_PREFIX "%d", (int)(next_random(&c->seed) % (key_count / list_size)));
+  range(c->state, message, put_prefix(message, prefix), list_size, list_size);
+}
+
+static void page(struct client *c) {
+  uint8_t message[64];
+  size_t size = put_prefix(message, READ_PREFIX);
+  range(c->state, message, size + put_number(message + size, 3, page_size), page_size, key_count);
 }
 
 // Many watches.
@@ -341,10 +483,7 @@ static void watch(int count, double seconds) {
   struct line lines[greatest_line_count], writer;
   int used = count < greatest_line_count ? count : greatest_line_count;
   uint64_t begun = now_ns();
-  for (int i = 0; i < used; i++) {
-    connect_line(&lines[i]);
-    begin_call(&lines[i], "/etcdserverpb.Watch/Watch");
-  }
+  for (int i = 0; i < used; i++) connect_watch(&lines[i]);
   for (int i = 0; i < count; i++) say_watch(&lines[i % used], "bench/watched");
   double setup = (now_ns() - begun) / 1e9;
   for (int i = 0; i < used; i++) {
@@ -396,7 +535,7 @@ static struct client *granted;
 static void *take_keeper(struct client *c) { return granted[c->index].state; }
 
 int main(int count, char **arguments) {
-  if (count < 4) die("etcd_calls", "lock|queue|swap|event|watch|grant|keep PORT COUNT [SECONDS]");
+  if (count < 4) die("etcd_calls", "lock|queue|swap|event|previous|get|list|page|cycle|batch|watch|grant|keep PORT COUNT [SECONDS]");
   const char *what = arguments[1];
   int amount = atoi(arguments[3]);
   double seconds = count > 4 ? atof(arguments[4]) : 1;
@@ -405,6 +544,12 @@ int main(int count, char **arguments) {
   else if (!strcmp(what, "queue")) run_clients(amount, seconds, open_queuer, lock);
   else if (!strcmp(what, "swap")) run_clients(amount, seconds, open_swapper, swap);
   else if (!strcmp(what, "event")) run_clients(amount, seconds, open_listener, tell);
+  else if (!strcmp(what, "previous")) run_clients(amount, seconds, open_controller, tell_previous);
+  else if (!strcmp(what, "get")) run_clients(amount, seconds, open_reader, get);
+  else if (!strcmp(what, "list")) run_clients(amount, seconds, open_reader, list);
+  else if (!strcmp(what, "page")) run_clients(amount, seconds, open_reader, page);
+  else if (!strcmp(what, "cycle")) run_clients(amount, seconds, open_line, cycle);
+  else if (!strcmp(what, "batch")) run_clients(amount, seconds, open_line, batch);
   else if (!strcmp(what, "watch")) watch(amount, seconds);
   else {
     lease_count = amount < keeper_count ? keeper_count : amount;
