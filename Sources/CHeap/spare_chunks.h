@@ -3,7 +3,7 @@
 // glibc keeps seven of a size for each thread, and has no call to ask for more. A loop that serves a round of clients frees some
 // dozen of each and takes them again; all beyond the seventh go through its arena, with a lock, and are joined and split again.
 //
-// 1. A list holds at most 8 KiB, so a thread at most 500 KiB; and only 64 threads at a time have lists.
+// 1. A list holds at most 8 KiB or 32 chunks, so a thread at most 1.1 MiB; and only 64 threads at a time have lists.
 // 2. What is in a list is free for the count of the heap, and taken for glibc. A thread gives it back when it ends.
 #ifndef SYNOD_SPARE_CHUNKS_H
 #define SYNOD_SPARE_CHUNKS_H
@@ -13,7 +13,7 @@
 
 extern void __libc_free(void *memory);
 
-enum { spare_step = 16, spare_list_count = 65, spare_list_bytes = 8 << 10, spare_thread_count = 64 };
+enum { spare_step = 16, spare_list_count = 65, spare_list_bytes = 8 << 10, spare_list_chunks = 32, spare_thread_count = 64 };
 
 /// By the size of their chunks, in steps. Each begins with the address of the next.
 static _Thread_local struct spare_list {
@@ -45,7 +45,10 @@ __attribute__((noinline)) static void spare_open(void) {
     __atomic_fetch_sub(&spare_threads, 1, __ATOMIC_RELAXED);
     return;
   }
-  for (int i = 0; i < spare_list_count; i++) spare_lists[i].room = spare_list_bytes;
+  for (int i = 0; i < spare_list_count; i++) {
+    size_t room = (size_t)i * spare_step * spare_list_chunks;
+    spare_lists[i].room = room > spare_list_bytes ? room : spare_list_bytes;
+  }
 }
 
 /// Memory for so many bytes; null where none is kept.

@@ -16,6 +16,7 @@ extension Transaction {
   package func retire() {
     guard state == .committed else { return }
     freeMemory()
+    if stamped != nil { (stamped, metadata) = (nil, []) }
     isRetired = true
   }
 

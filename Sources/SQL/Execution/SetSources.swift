@@ -13,6 +13,8 @@ final class CommonTable {
   private let width: Int
   private unowned let state: ExecutionState
   private var rows: KeptRows?
+  /// The room of the last run, where that had little.
+  private var spare: KeptRows?
   private var isComplete = false
   private let values: ValueBuffer
   /// What it reads of the queries around, and what was there when its rows were computed.
@@ -54,6 +56,12 @@ final class CommonTable {
     isComplete = false
   }
 
+  /// After an execution, when nobody has values of its rows any more.
+  func end() {
+    if let rows, rows.isSmall { spare = rows }
+    forget()
+  }
+
   /// The rows so far, for whoever begins to read them: anew, where the row around is another one.
   func begin() throws(SQLError) -> KeptRows {
     if !reads.isEmpty,
@@ -65,7 +73,13 @@ final class CommonTable {
     }
     if let rows { return rows }
     try StackGuard.check()
-    let rows = state.makeKeptRows(width: width)
+    let rows: KeptRows
+    if let spare = spare.take(), spare.limitBytes == state.services.workMemoryBytes {
+      spare.removeAll()
+      rows = spare
+    } else {
+      rows = state.makeKeptRows(width: width)
+    }
     self.rows = rows
     context.refresh()
     if case .query(let source, _) = body { try source.open() }

@@ -50,11 +50,13 @@ enum NotificationStore {
     var writer = ByteWriter()
     for text in texts {
       if writer.count == 0 {
+        writer = ByteWriter(capacity: 12 + text.sizeBytes)
         writer.append(integer: time)
         writer.append(integer: process)
       }
-      writer.append(lengthPrefixed: Array(text.channel.utf8))
-      writer.append(lengthPrefixed: Array(text.payload.utf8))
+      var text = text
+      text.channel.withUTF8 { unsafe writer.append(lengthPrefixed: UnsafeRawBufferPointer($0)) }
+      text.payload.withUTF8 { unsafe writer.append(lengthPrefixed: UnsafeRawBufferPointer($0)) }
       if writer.count >= valueSizeBytes {
         values.append(writer.bytes)
         writer = ByteWriter()

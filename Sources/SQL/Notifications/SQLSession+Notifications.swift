@@ -25,7 +25,7 @@ final class SessionNotifications {
   private var listenings = 0
   fileprivate var listener: NotificationListener?
   fileprivate var texts: [NotificationText] = []
-  /// The same, to be said once each.
+  /// The same, to be said once each; but for the first, which mostly is the only one.
   private var known: Set<NotificationText> = []
   private var sizeBytes = 0
   fileprivate var wishes: [Wish] = []
@@ -44,8 +44,11 @@ final class SessionNotifications {
   var mark: Mark { Mark(texts: texts.count, wishes: wishes.count, messages: messages.count) }
 
   fileprivate func say(_ text: NotificationText) throws(SQLError) {
-    guard known.insert(text).inserted else { return }
-    try take(text.sizeBytes, "notifications")
+    guard texts.first.map({ $0 != text && known.insert(text).inserted }) ?? true else { return }
+    do { try take(text.sizeBytes, "notifications") } catch {
+      known.remove(text)
+      throw error
+    }
     texts.append(text)
   }
 

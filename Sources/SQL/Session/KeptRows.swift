@@ -22,7 +22,7 @@ final class KeptRows {
   private static let chunkSizeBytes = 256 << 10
 
   let width: Int
-  private let limitBytes: Int
+  let limitBytes: Int
   private let makeFile: () throws(SQLError) -> TemporaryFile
   private var recent: RowStore
   private var spilled = 0
@@ -76,6 +76,8 @@ final class KeptRows {
   @inline(__always) private var isSpillDue: Bool { unsafe Uncounted(recent).use { $0.isCheckDue && $0.isOverLimit } }
 
   var hasSpilled: Bool { spilled > 0 }
+  /// Whether a plan may keep their room for its next run.
+  var isSmall: Bool { file == nil && recent.sizeBytes <= 8 << 10 }
 
   /// Some columns of any row. They are valid until a row is added and, if `hasSpilled`, until the next call.
   @inline(__always)

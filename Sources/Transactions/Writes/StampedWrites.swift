@@ -36,12 +36,12 @@ final class StampedWrites {
   func encode(into output: inout RawWriter, from start: UnsafeMutableRawPointer) {
     places = []
     for (number, write) in writes.enumerated() {
-      let key =
-        write.prefix + [UInt8](repeating: 0, count: Self.versionSizeBytes)
-        + [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
       unsafe output.append(WriteBatch.Kind.put.rawValue)
-      unsafe key.withUnsafeBytes { unsafe output.append(lengthPrefixed: $0) }
-      unsafe places.append(output.count(from: start) - Self.versionSizeBytes - Self.numberSizeBytes)
+      unsafe output.append(varint: UInt64(write.prefix.count + Self.versionSizeBytes + Self.numberSizeBytes))
+      unsafe write.prefix.withUnsafeBytes { unsafe output.append($0) }
+      unsafe places.append(output.count(from: start))
+      unsafe output.append(integer: UInt64(0))
+      unsafe output.append(integer: UInt16(number).byteSwapped)
       unsafe write.value.withUnsafeBytes { unsafe output.append(lengthPrefixed: $0) }
     }
   }
