@@ -74,6 +74,7 @@ protocol StatementServices: AnyObject {
   func extendBatch(_ name: String, _ consumer: String, _ batch: Int64, by time: Int64) throws(SQLError) -> Bool
   func messages(_ name: String, after version: Int64) throws(SQLError) -> TopicMessages
   func topicScript(_ name: String) throws(SQLError) -> TopicScript
+  func lockEtcdKeys(from first: Value, to end: Value, isExclusive: Bool) throws(SQLError)
   /// pg_notify().
   func notify(_ channel: String, _ payload: String) throws(SQLError)
   /// What the session listens to.
@@ -238,7 +239,7 @@ final class ExecutionState: EvaluationHost {
     for subplan in subplans { subplan.forget() }
     for common in commons { common.forget() }
     if unsafe !working.isEmpty { unsafe working = [:] }
-    if unsafe hasModifyingParts { unsafe touched = nil }
+    if unsafe hasModifyingParts { unsafe touched?.removeAll() }
   }
 
   /// Whether `begin` would change nothing, in a state that has neither parameters nor parts.
@@ -257,7 +258,7 @@ final class ExecutionState: EvaluationHost {
   func end() {
     if !steady.isEmpty { for source in steady.takeAll() { source.close() } }
     for subplan in subplans { subplan.close() }
-    for common in commons { common.forget() }
+    for common in commons { common.end() }
     if !systemRows.isEmpty { systemRows = [:] }
     if !newerVersions.isEmpty { newerVersions = [:] }
     if !checks.queue.isEmpty { _ = checks.take() }

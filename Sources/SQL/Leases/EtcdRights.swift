@@ -4,7 +4,7 @@ internal import Syntax
 // channel `etcd`. Leases and channels have no owner: these go by the rights on the tables.
 
 extension CatalogSnapshot {
-  fileprivate func etcdTable(_ name: String) -> TableDescriptor? {
+  func etcdTable(_ name: String) -> TableDescriptor? {
     if case .table(let table)? = schema(named: "etcd").flatMap({ relation(name, in: $0.id) }) { table } else { nil }
   }
 

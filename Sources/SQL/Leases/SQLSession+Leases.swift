@@ -249,6 +249,10 @@ extension FunctionRegistry {
       let wish = LeaseWish(name: a[0].string, timeToLive: try microseconds(a[1]), holder: a[2].string)
       return try ExecutionState.of(c).services.lease(.claim(wish)).map { Value($0) } ?? .null
     }
+    define("synod_lock_etcd_keys", [.bytea, .bytea, .bool], .void) { a, c throws(SQLError) in
+      try ExecutionState.of(c).services.lockEtcdKeys(from: a[0], to: a[1], isExclusive: a[2].bool)
+      return .nothing
+    }
     define("synod_yield_lease", [.text, .int8], .bool) { a, c throws(SQLError) in
       Value(try ExecutionState.of(c).services.lease(.yield(name: a[0].string, token: a[1].int)) == 1)
     }

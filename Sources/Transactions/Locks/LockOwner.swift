@@ -23,6 +23,8 @@ package class LockOwner {
   var waitOwn: UInt8 = 0
   var waitEntry: UInt32 = 0
   var waitIndex = 0
+  /// Greater for who has begun to wait later.
+  var waitNumber: UInt64 = 0
   var waitFailure: TransactionError?
   var whenGranted: (@Sendable (Result<Void, TransactionError>) -> Void)?
   var visit: UInt64 = 0

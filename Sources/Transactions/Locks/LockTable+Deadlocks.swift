@@ -91,8 +91,8 @@ extension LockTable {
       }
     }
     unsafe unlatch(stripe)
-    for lock in rangeLocks where unsafe lock.owner.takeUnretainedValue() !== waiter {
-      if unsafe lock.range.contains(node.pointee.keyBytes) { unsafe result.append(lock.owner.takeUnretainedValue()) }
+    for lock in rangeLocks where unsafe lock.holdsUp(waiter, at: node.pointee.keyBytes) {
+      unsafe result.append(lock.owner.takeUnretainedValue())
     }
     return result
   }

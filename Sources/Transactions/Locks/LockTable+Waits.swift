@@ -28,7 +28,9 @@ extension LockTable {
     unsafe latch(stripe)
     if claims.isInUse { unsafe showClaims(on: key, hash, stripe, to: owner, own: own) }
     if unsafe !isRangeLocked(key, for: owner),
-      unsafe grantIfFree(stripe, owner, key, hash, strength, own: own, entry: entry)
+      unsafe grantIfFree(
+        stripe, owner, key, hash, strength, own: own, entry: entry,
+        goesFirst: owner.rangeLocks.contains { unsafe $0.range.contains(key) })
     {
       unsafe unlatch(stripe)
       waitLatch.unlock()
@@ -51,9 +53,9 @@ extension LockTable {
     owner.waitStrength = strength
     owner.waitOwn = own
     owner.waitEntry = entry
+    beginWait(owner, whenGranted)
     unsafe check(brokenInvariant(of: node))
     unsafe unlatch(stripe)
-    beginWait(owner, whenGranted)
     breakDeadlocks(owner, &ended)
     waitLatch.unlock()
     for owner in ended { finish(owner) }
@@ -70,7 +72,7 @@ extension LockTable {
     }
     owner.waitIndex = unsafe waiting.count
     unsafe waiting.append(Unmanaged.passUnretained(owner))
-    waits.wrappingAdd(1, ordering: .relaxed)
+    owner.waitNumber = waits.wrappingAdd(1, ordering: .relaxed).newValue
   }
 
   /// Blocks until the wait is over, at most `timeoutNanoseconds` (0: for ever), and no longer than the thread's work has
@@ -193,8 +195,7 @@ extension LockTable {
 
   /// Under `waitLatch`.
   func isRangeLocked(_ key: UnsafeRawBufferPointer, for owner: LockOwner) -> Bool {
-    hasRangeLocks(besides: owner)
-      && rangeLocks.contains { unsafe $0.owner.takeUnretainedValue() !== owner && $0.range.contains(key) }
+    hasRangeLocks(besides: owner) && rangeLocks.contains { unsafe $0.holdsUp(owner, at: key) }
   }
 
   /// Locks every key of a range, existing or not, against everybody else; waits as asked.
@@ -244,7 +245,10 @@ extension LockTable {
     return result
   }
 
-  private func isFree(_ lock: RangeLock) -> Bool { blockers(of: lock).isEmpty }
+  private func isFree(_ lock: RangeLock) -> Bool {
+    lock.awaited = blockers(of: lock).map(\.id)
+    return lock.awaited.isEmpty
+  }
 
   /// Grants what range locks can be granted. Under `waitLatch`.
   private func grantRanges(_ granted: inout [LockOwner]) {

@@ -16,8 +16,9 @@ internal import Synchronization
 //    wants more goes before those who hold nothing, and minds the holders alone. Otherwise it waits, first in first out.
 // 3. A node exists while somebody holds or waits for its key. A node without a crowd borrows the key's bytes from its
 //    holder's arena; a crowd has a copy.
-// 4. A range lock (of a range deletion) conflicts with every lock of another transaction on a key inside. While one exists,
-//    every request of the others takes the slow path.
+// 4. A range lock conflicts with every lock of another transaction on a key inside. While one exists, every request of the
+//    others takes the slow path. Its holder goes before all who wait for those keys. While it waits itself, it holds up
+//    those who come later, unless it waits for them.
 // 5. Waiting in a cycle is found when the last member begins to wait: see `LockTable+Deadlocks.swift`.
 // 6. Whoever has taken very many keys takes further ones in its own write set alone: see `LockTable+Claims.swift`. Its own
 //    node a key gets once somebody else wants it.
@@ -107,9 +108,19 @@ final class RangeLock {
   let owner: Unmanaged<LockOwner>
   let range: KeyRange
   var isGranted = false
+  /// The transactions that it waits for.
+  var awaited: [UInt64] = []
+
   init(owner: LockOwner, range: KeyRange) {
     unsafe self.owner = unsafe Unmanaged.passUnretained(owner)
     self.range = range
+  }
+
+  /// Whether `other` has to wait for it before it locks `key`. Under `waitLatch`.
+  func holdsUp(_ other: LockOwner, at key: UnsafeRawBufferPointer) -> Bool {
+    let owner = unsafe owner.takeUnretainedValue()
+    guard owner !== other, unsafe range.contains(key) else { return false }
+    return isGranted || !awaited.contains(other.id) && (!other.isWaiting || other.waitNumber > owner.waitNumber)
   }
 }
 
@@ -309,7 +320,7 @@ final class LockTable: @unchecked Sendable {
   @inline(__always)
   func grantIfFree(
     _ stripe: UnsafeMutablePointer<Stripe>, _ owner: LockOwner, _ key: UnsafeRawBufferPointer, _ hash: UInt64,
-    _ strength: UInt8, own: UInt8, entry: UInt32
+    _ strength: UInt8, own: UInt8, entry: UInt32, goesFirst: Bool = false
   ) -> Bool {
     guard let node = unsafe find(stripe, key, hash) else {
       let node = unsafe addNode(stripe, key, hash)
@@ -329,7 +340,7 @@ final class LockTable: @unchecked Sendable {
     }
     let crowd = unsafe node.pointee.crowd.unsafelyUnwrapped._withUnsafeGuaranteedRef { $0 }
     if crowd.strongest(without: own) + strength > 4 { return false }
-    if own == 0 && crowd.strongestWaiter + strength > 4 { return false }
+    if own == 0 && !goesFirst && crowd.strongestWaiter + strength > 4 { return false }
     hold(crowd, owner, strength, own: own)
     unsafe owner.held.append(HeldLock(node: node, entry: entry, previous: own))
     return true

@@ -1,5 +1,5 @@
 internal import Encoding
-internal import Storage
+package import Storage
 internal import Synchronization
 
 // Locks as a transaction takes them. After the lock is granted comes the question whether the key was written by somebody
@@ -30,6 +30,22 @@ extension Transaction {
   ) throws(TransactionError) -> LockOutcome? {
     let (entry, snapshot) = unsafe try prepareLock(key)
     return try lock(entry, strength.rawValue, wait, snapshot, allowsNewer: allowsNewer, whenGranted: whenGranted)
+  }
+
+  /// Locks every key of a range, existing or not, against everybody else.
+  package func lock(_ range: KeyRange) throws(TransactionError) {
+    let (_, snapshot) = unsafe try withBytes(range.lower) { (key) throws(TransactionError) in
+      unsafe try prepareLock(key)
+    }
+    try lock(range, snapshot)
+  }
+
+  func lock(_ range: KeyRange, _ snapshot: Version) throws(TransactionError) {
+    do throws(TransactionError) {
+      try manager.lockTable.lockRange(self, range, timeoutNanoseconds: lockTimeoutNanoseconds)
+    } catch { throw failed(error) }
+    try dependOnReleasedRanges()
+    if isolation != .readCommitted { try checkUnchanged(range, since: snapshot) }
   }
 
   /// Ends a wait begun with `whenGranted` by `lockTimeout`: for an event loop's own timer. Any thread.

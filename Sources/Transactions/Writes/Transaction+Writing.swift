@@ -87,13 +87,7 @@ extension Transaction {
     unsafe try checkWritable(start, 0)
     unsafe try checkWritable(end, 0)
     guard unsafe compareKeys(start, end) < 0 else { return }
-    let snapshot = try currentSnapshot()
-    let range = unsafe KeyRange(lower: Array(start), upper: Array(end))
-    do throws(TransactionError) {
-      try manager.lockTable.lockRange(self, range, timeoutNanoseconds: lockTimeoutNanoseconds)
-    } catch { throw failed(error) }
-    try dependOnReleasedRanges()
-    if isolation != .readCommitted { try checkUnchanged(range, since: snapshot) }
+    unsafe try lock(KeyRange(lower: Array(start), upper: Array(end)), try currentSnapshot())
     settle()
     unsafe writes.deleteRange(start, end, &arena)
   }
@@ -119,9 +113,10 @@ extension Transaction {
   /// Adds metadata to the batch (see `WriteBatch.MetadataTag`).
   package func addMetadata(tag: UInt8, _ bytes: [UInt8]) {
     var writer = ByteWriter()
+    swap(&writer.bytes, &metadata)
     writer.append(tag)
     writer.append(lengthPrefixed: bytes)
-    metadata += writer.bytes
+    metadata = writer.bytes
   }
 
   @inline(__always)
