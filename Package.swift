@@ -138,7 +138,8 @@ let package = Package(
         .product(name: "CoreMetrics", package: "swift-metrics"),
         .product(name: "Metrics", package: "swift-metrics"),
       ],
-      swiftSettings: strict),
+      // Else each asynchronous function of a call asks its task where to run.
+      swiftSettings: strict + [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
     .target(
       name: "Shell", dependencies: ["Platform", "Syntax", "Values", "Synod", "Wire", "CEdit", "COpenSSL"],
       swiftSettings: strict),

@@ -7,7 +7,7 @@ import Testing
 
 /// etcd's API by gRPC, over a socket.
 @Suite struct EtcdCallTests {
-  private final class Gateway: Sendable {
+  final class Gateway: Sendable {
     let running: RunningServer
     let gateway = EtcdGateway(version: "test")
     let http: HTTPServer
@@ -67,7 +67,7 @@ import Testing
     }
   }
 
-  private static func base64(_ text: String) -> String { Data(text.utf8).base64EncodedString() }
+  static func base64(_ text: String) -> String { Data(text.utf8).base64EncodedString() }
 
   /// `key=value`, or `-key`, of a watch's events; otherwise what it says of itself.
   private static func news(_ told: [String: Any]) -> [String] {

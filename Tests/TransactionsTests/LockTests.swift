@@ -1,4 +1,5 @@
 import Encoding
+import Glibc
 import Platform
 import Storage
 import Synchronization
@@ -220,6 +221,45 @@ import Transactions
     #expect(throws: TransactionError.self) { try second.deleteRange("a", "z") }
     try second.deleteRange("d", "z")
     for transaction in [other, waiter, second] { transaction.rollback() }
+    database.expectEmpty()
+  }
+
+  @Test func whoHasARangeGoesFirstInIt() throws {
+    let (database, told) = (try TestDatabase(), Told())
+    let (holder, waiter) = (try database.begin(.readCommitted), try database.begin(.readCommitted))
+    try holder.lock(KeyRange(prefix: Array("k".utf8)))
+    #expect(try waiter.lockLater("k1", .update, told.note("waiter")) == nil)
+    try holder.put("k1", "1")
+    #expect(told.all.isEmpty)
+    try holder.commit()
+    #expect(told.all == ["waiter"])
+    #expect(try waiter.lock("k1", .update) == .changed)
+    waiter.rollback()
+    database.expectEmpty()
+  }
+
+  @Test func aRangeWaitsItsTurn() throws {
+    let (database, told) = (try TestDatabase(), Told())
+    let all = try (0..<3).map { _ in try database.begin(.readCommitted) }
+    let (holder, earlier, later) = (all[0], all[1], all[2])
+    try holder.lock("k1", .update)
+    #expect(try earlier.lockLater("k1", .update, told.note("earlier")) == nil)
+    let thread = BackgroundThread("range") { [manager = database.manager] in
+      let transaction = try? manager.begin(TransactionOptions(isolation: .readCommitted))
+      told.add((try? transaction?.lock(KeyRange(prefix: Array("k".utf8)))) == nil ? "range: failed" : "range")
+      transaction?.rollback()
+    }
+    while database.manager.statistics.lockWaits < 2 { sched_yield() }
+    // Whom it waits for it does not hold up.
+    #expect(try holder.lock("k2", .update, .skipLocked) == .unchanged)
+    #expect(try later.lockLater("k3", .update, told.note("later")) == nil)
+    #expect(try holder.lock("k3", .update, .skipLocked) == .unchanged)
+    holder.rollback()
+    #expect(try earlier.lock("k1", .update) == .unchanged)
+    earlier.rollback()
+    thread.join()
+    #expect(told.all == ["earlier", "range", "later"])
+    later.rollback()
     database.expectEmpty()
   }
 

@@ -24,6 +24,9 @@ def coordination(options):
         ("page", "Range of the first 10 of 1,000 keys, served", crowds, "linearizable, with a limit: the answer counts all keys"),
         ("cycle", "Put and delete a new key, served", crowds, "a Put and a DeleteRange: two commits"),
         ("batch", "Eight puts in a transaction, served", crowds, "a Txn without comparisons, each client keys of its own"),
+        ("guard", "A put that another key guards, served", crowds, "a Txn that compares one key and writes another"),
+        ("mutex", "A lock made of transactions, served", crowds,
+         "a Txn that creates a key and reads the oldest of its prefix, then a DeleteRange; each client a prefix of its own"),
     ]:
         for clients in counts:
             cases.append(Case(

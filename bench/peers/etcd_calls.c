@@ -10,6 +10,8 @@
 //   etcd_calls page PORT CLIENTS SECONDS       read the first 10 of them, and the count of all
 //   etcd_calls cycle PORT CLIENTS SECONDS      put a new key and delete it
 //   etcd_calls batch PORT CLIENTS SECONDS      put 8 keys of one's own in one transaction
+//   etcd_calls guard PORT CLIENTS SECONDS      put a key if another has the revision that one knows
+//   etcd_calls mutex PORT CLIENTS SECONDS      lock as clients in Go do, but without a lease: create a key, read the oldest beside it; delete
 //   etcd_calls watch PORT WATCHES SECONDS      so many watches of one key, which one client writes: events told
 //   etcd_calls grant PORT LEASES               grant so many leases, by 32 clients
 //   etcd_calls keep PORT LEASES SECONDS        the same, and then a sign of life for each in turn, by 32 clients
@@ -366,12 +368,17 @@ static struct participant *create_key(struct participant *p) {
 
 static void *open_swapper(struct client *c) { return create_key(participate(c)); }
 
+/// The comparison that a key was last written at a revision; 0: it is not there.
+static size_t put_comparison(uint8_t *to, const char *key, uint64_t revision) {
+  uint8_t part[128];
+  size_t size = put_number(part, 2, 2);
+  size += put_text(part + size, 3, key);
+  return put_bytes(to, 1, part, size + put_number(part + size, 6, revision));
+}
+
 static void swap_key(struct participant *p, int reads_on_failure) {
   uint8_t part[128], operation[128], message[256];
-  size_t size = put_number(part, 2, 2);
-  size += put_text(part + size, 3, p->name);
-  size += put_number(part + size, 6, p->revision);
-  size_t all = put_bytes(message, 1, part, size);
+  size_t all = put_comparison(message, p->name, p->revision);
   all += put_success(message + all, p->name, "value");
   if (reads_on_failure) all += put_bytes(message + all, 3, operation, put_bytes(operation, 1, part, put_text(part, 1, p->name)));
   transact(&p->line, message, all, 1);
@@ -379,6 +386,15 @@ static void swap_key(struct participant *p, int reads_on_failure) {
 }
 
 static void swap(struct client *c) { swap_key(c->state, 0); }
+
+static void guard(struct client *c) {
+  struct participant *p = c->state;
+  char key[64];
+  uint8_t message[256];
+  snprintf(key, sizeof key, "%s-guarded", p->name);
+  size_t size = put_comparison(message, p->name, p->revision);
+  transact(&p->line, message, size + put_success(message + size, key, "value"), 1);
+}
 
 static void *open_listener(struct client *c) {
   struct participant *p = participate(c);
@@ -420,15 +436,33 @@ static void tell_previous(struct client *c) {
 
 static void *open_line(struct client *c) { return &participate(c)->line; }
 
-static void cycle(struct client *c) {
-  struct line *l = c->state;
-  char key[64];
+static void delete(struct line *l, const char *key) {
   uint8_t message[128];
   uint64_t deleted = 0;
-  snprintf(key, sizeof key, "bench/cycle/%d/%llu", c->index, (unsigned long long)now_ns());
-  put(l, key, "value");
   size_t size = ask(l, "/etcdserverpb.KV/DeleteRange", message, put_text(message, 1, key));
-  if (!find(l->message + 5, size, 2, &deleted, NULL) || deleted != 1) die("cycle", "a wrong number of keys was deleted");
+  if (!find(l->message + 5, size, 2, &deleted, NULL) || deleted != 1) die("delete", "a wrong number of keys was deleted");
+}
+
+static void cycle(struct client *c) {
+  char key[64];
+  snprintf(key, sizeof key, "bench/cycle/%d/%llu", c->index, (unsigned long long)now_ns());
+  put(c->state, key, "value");
+  delete(c->state, key);
+}
+
+static void mutex(struct client *c) {
+  char key[64];
+  uint8_t oldest[128], operation[160], message[384];
+  snprintf(key, sizeof key, "bench/mutex/%d/", c->index);
+  size_t size = put_prefix(oldest, key);
+  size += put_number(oldest + size, 3, 1);
+  size += put_number(oldest + size, 5, 1);
+  size += put_number(oldest + size, 6, 2);
+  size_t all = put_comparison(message, strcat(key, "own"), 0);
+  all += put_success(message + all, key, "");
+  all += put_bytes(message + all, 2, operation, put_bytes(operation, 1, oldest, size));
+  transact(c->state, message, all, 2);
+  delete(c->state, key);
 }
 
 enum { batch_size = 8, key_count = 1000, list_size = 100, page_size = 10, value_size = 256 };
@@ -535,7 +569,7 @@ static struct client *granted;
 static void *take_keeper(struct client *c) { return granted[c->index].state; }
 
 int main(int count, char **arguments) {
-  if (count < 4) die("etcd_calls", "lock|queue|swap|event|previous|get|list|page|cycle|batch|watch|grant|keep PORT COUNT [SECONDS]");
+  if (count < 4) die("etcd_calls", "lock|queue|swap|event|previous|get|list|page|cycle|batch|guard|mutex|watch|grant|keep PORT COUNT [SECONDS]");
   const char *what = arguments[1];
   int amount = atoi(arguments[3]);
   double seconds = count > 4 ? atof(arguments[4]) : 1;
@@ -550,6 +584,8 @@ int main(int count, char **arguments) {
   else if (!strcmp(what, "page")) run_clients(amount, seconds, open_reader, page);
   else if (!strcmp(what, "cycle")) run_clients(amount, seconds, open_line, cycle);
   else if (!strcmp(what, "batch")) run_clients(amount, seconds, open_line, batch);
+  else if (!strcmp(what, "guard")) run_clients(amount, seconds, open_swapper, guard);
+  else if (!strcmp(what, "mutex")) run_clients(amount, seconds, open_line, mutex);
   else if (!strcmp(what, "watch")) watch(amount, seconds);
   else {
     lease_count = amount < keeper_count ? keeper_count : amount;

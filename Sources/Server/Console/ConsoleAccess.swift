@@ -42,7 +42,7 @@ enum ConsoleAccess {
 
   /// Where the client is, by which it is trusted or asked for a password.
   static func client(of request: HTTPRequest) -> PeerAddress {
-    let isForwarded = request.fields.keys.contains { proxyFields.contains($0) }
+    let isForwarded = request.fields.keys.contains { name in proxyFields.contains { $0.isQuicklyEqual(to: name) } }
     return isForwarded && request.peer.isLocal ? PeerAddress(host: "proxy", port: request.peer.port) : request.peer
   }
 

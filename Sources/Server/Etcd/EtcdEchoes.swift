@@ -1,6 +1,6 @@
-/// What this node's own clients have put, until the hub hands it on: it need not be read again. The hub reads all else.
+/// What this node's own clients have written, until the hub hands it on: it need not be read again. The hub reads all else.
 ///
-/// A put is next where it has the version behind the last that was handed on, or is the first that was heard of behind that.
+/// A commit is next where it has the version behind the last that was handed on, or is the first that was heard of behind that.
 package struct EtcdEchoes<Event: Sendable>: Sendable {
   /// Transactions whose writers will say what became of them.
   private var expected: Set<Int64> = []
@@ -13,6 +13,8 @@ package struct EtcdEchoes<Event: Sendable>: Sendable {
 
   /// From now on everything behind this version is heard of.
   package mutating func listen(after version: Int64) { (heard, horizon) = ([], version) }
+
+  var expectsAny: Bool { !expected.isEmpty }
 
   package mutating func expect(_ transaction: Int64) { expected.insert(transaction) }
 

@@ -5,22 +5,20 @@ struct EtcdEvent: Sendable {
   let revision: Int64
   let key: [UInt8]
   let isDeletion: Bool
-  let told: EtcdPrepared
+  /// An `EtcdMessageType.event`, in protobuf.
+  let told: [UInt8]
   /// The same with the key's former state, where there was one and somebody wants it.
-  let toldWithPrevious: EtcdPrepared?
+  let toldWithPrevious: [UInt8]?
 
-  init(_ pair: EtcdPair, isDeletion: Bool = false, before: EtcdPair? = nil) {
-    (revision, key, self.isDeletion) = (pair.modified, pair.key, isDeletion)
-    let change: [(String, EtcdMessage.Value?)] =
-      isDeletion
-      ? [
-        ("type", .choice(1)),
-        ("kv", .message(EtcdMessage(.pair, [("key", .bytes(key)), ("mod_revision", .integer(revision))]))),
-      ] : [("kv", pair.told(at: revision))]
-    told = EtcdPrepared(EtcdMessage(.event, change))
-    toldWithPrevious = before.map {
-      EtcdPrepared(EtcdMessage(.event, change + [("prev_kv", $0.told(at: pair.modified))]))
-    }
+  init(_ pair: EtcdPair, before: EtcdPair? = nil) {
+    (revision, key, isDeletion) = (pair.modified, pair.key, pair.isDeleted)
+    let state = pair.protobuf(at: revision)
+    var writer = ProtobufWriter(capacity: state.count + 8)
+    writer.add(1, isDeletion ? 1 : 0)
+    writer.add(2, state)
+    told = writer.bytes
+    if let before { writer.add(3, before.protobuf(at: revision)) }
+    toldWithPrevious = before == nil ? nil : writer.bytes
   }
 }
 
@@ -42,7 +40,7 @@ extension EtcdSession {
       FROM synod_snapshot_version() v LEFT JOIN (\(Self.commits) LIMIT \(Self.pieceCommits)) n ON true ORDER BY 2
       """, [.integer(revision)] + range.parameters)
     var size: Int64 = 0
-    let last = sizes.rows.indices.first { row in
+    let last = sizes.rows.first { row in
       size += sizes.integer(row, 2) ?? 0
       return size >= 4 << 20 || row + 1 == Self.pieceCommits
     }
@@ -83,10 +81,8 @@ extension EtcdSession {
   private func events(_ rows: EtcdRows, withPrevious: Bool) async throws(WireReport) -> [EtcdEvent] {
     let pairs = EtcdKeys.found(rows).pairs
     var before = withPrevious ? try await states(before: pairs) : [:]
-    return pairs.enumerated().map { row, pair in
-      let isDeletion = rows.bytes(row, 2) == nil
-      guard withPrevious else { return EtcdEvent(pair, isDeletion: isDeletion) }
-      return EtcdEvent(pair, isDeletion: isDeletion, before: exchange(&before[pair.key], with: isDeletion ? nil : pair))
+    return pairs.map { pair in
+      EtcdEvent(pair, before: withPrevious ? exchange(&before[pair.key], with: pair.isDeleted ? nil : pair) : nil)
     }
   }
 

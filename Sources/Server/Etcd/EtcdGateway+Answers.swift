@@ -13,6 +13,7 @@ extension EtcdGateway {
     parts.node.refresh()
     let told: Told
     switch method.path {
+    case "kv/put", "kv/txn", "kv/deleterange": told = try await write(asked, login, parts)
     case "auth/authenticate": return try await authenticate(asked, request, parts.server, parts.node)
     case "cluster/member/list": told = (try await members(parts, request), 0)
     case "maintenance/status": told = try await status(parts)
@@ -27,17 +28,6 @@ extension EtcdGateway {
       told = ([("ID", .integer(id)), ("TTL", .integer(left))], revision)
     case "kv/range" where asked.bool("serializable") && asked.integer("revision") == 0 && !parts.node.isAlone:
       told = try await rangeHere(asked, login, parts)
-    case "kv/put" where asked.isPlainPut:
-      told = ([], try await put(asked, login, parts))
-    case "kv/txn":
-      told = try await ask(login, parts, isRepeatable: method.isRepeatable) { session in
-        if let swap = EtcdSwap(asked), !self.turns.isContended(swap.key) {
-          var keys = EtcdKeys(session)
-          let revision = try await parts.hub.echo(keys.transaction) { try await keys.swap(swap) }
-          if revision > 0 { return (EtcdKeys.swapped(revision), revision) }
-        }
-        return try await self.run(method, asked, session)
-      }
     case "cluster/member/remove":
       let done = try await ask(login, parts, isRepeatable: false) { session in
         try await self.run(method, asked, session)
@@ -51,15 +41,26 @@ extension EtcdGateway {
     return EtcdMessage(method.response, [("header", parts.node.header(told.revision))] + told.fields)
   }
 
-  /// The usual put: a statement, and a transaction of its own. Returns the revision.
-  private func put(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Int64 {
-    let (key, value, lease) = (asked.bytes("key"), asked.bytes("value"), asked.integer("lease"))
-    try EtcdKeys.check(key)
-    return try await ask(login, parts, isRepeatable: false) { session in
-      var keys = EtcdKeys(session)
-      return try await parts.hub.echo(keys.transaction) {
-        lease == 0 ? try await keys.put(key, value, lease: 0) : try await keys.put(key, value, heldBy: lease)
+  /// A Put, a DeleteRange or a Txn.
+  private func write(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Told {
+    if let shortcut = EtcdShortcut.of(asked) {
+      let revision = try await ask(login, parts, isRepeatable: false) { session in
+        var keys = EtcdKeys(session)
+        return try await parts.hub.echo(keys.transaction) { try await keys.take(shortcut) }
       }
+      if let revision { return (shortcut.answer(to: asked, at: revision), revision) }
+    }
+    let footprint = EtcdFootprint(asked)
+    let subject = footprint.writes ? footprint.firstRange : nil
+    if let subject { await turns.begin(subject, places: 2) }
+    defer { if let subject { turns.end(subject) } }
+    if subject != nil { try Task.checkCancellation() }
+    return try await ask(login, parts, isRepeatable: !footprint.writes) { session in
+      let done = try await session.transaction(footprint) { keys in
+        if asked.type === EtcdMessageType.transactionRequest { return try await keys.transact(asked) }
+        return try await keys.operate(asked.type === EtcdMessageType.putRequest ? "put" : "delete", asked)
+      }
+      return (done.answer(done.revision), done.revision)
     }
   }
 
@@ -83,16 +84,9 @@ extension EtcdGateway {
   private func run(_ method: EtcdMethod, _ asked: EtcdMessage, _ session: EtcdSession) async throws -> Told {
     switch method.path {
     case "kv/range": return try await Self.range(asked, session)
-    case "kv/put", "kv/deleterange", "kv/txn":
-      let subject = method.path == "kv/txn" ? EtcdTurns.subject(of: asked) : asked.bytes("key")
-      let done = try await session.transaction(queue: subject.map { (turns, $0) }) { keys in
-        if method.path == "kv/txn" { return try await keys.transact(asked) }
-        return try await keys.operate(method.path == "kv/put" ? "put" : "delete", asked)
-      }
-      return (done.answer(done.revision), done.revision)
     case "kv/compaction": return ([], try await EtcdKeys(session).compact(asked.integer("revision")))
     case "lease/revoke":
-      let done = try await session.transaction(isSerializable: false) { keys in
+      let done = try await session.transaction { keys in
         let fields = try await keys.lease("revoke", asked)
         return { _ in fields }
       }
@@ -124,7 +118,7 @@ extension EtcdGateway {
         return try await session.run("SELECT node, url FROM etcd.member")
       }
       // Without the table, or the state in which it is, there are at least the names.
-      for row in rows?.rows.indices ?? 0..<0 {
+      for row in rows?.rows ?? 0..<0 {
         guard let node = rows?.integer(row, 0), let url = rows?.bytes(row, 1) else { continue }
         urls[node] = String(decoding: url, as: UTF8.self)
       }

@@ -25,15 +25,19 @@ internal import Wire
 
 /// Serves etcd's API on the HTTP port.
 package final class EtcdGateway: HTTPService {
-  struct Parts: Sendable {
-    var server: Server
-    var node: EtcdNode
-    var hub: EtcdHub
-    var sweeper: Task<Void, Never>
+  final class Parts: Sendable {
+    let server: Server
+    let node: EtcdNode
+    let hub: EtcdHub
+    let sweeper: Task<Void, Never>
+
+    init(server: Server, node: EtcdNode, hub: EtcdHub, sweeper: Task<Void, Never>) {
+      (self.server, self.node, self.hub, self.sweeper) = (server, node, hub, sweeper)
+    }
   }
   private let parts = Mutex<Parts?>(nil)
   private let sessions = EtcdSessions()
-  /// Of transactions that have met each other: if all tried again together, one would win in each round.
+  /// Of transactions that lock the same range: each that waited in the database would take a session and a thread.
   let turns = EtcdTurns()
   let grants = EtcdBatches<EtcdLeaseWish, Int64?>()
   let renewals = EtcdBatches<Int64, (left: Int64, revision: Int64)>()
@@ -90,7 +94,7 @@ package final class EtcdGateway: HTTPService {
       if !hasSchema.load(ordering: .relaxed) {
         // A node alone needs none before somebody asks; an earlier life of it may have made one.
         let isThere = try? await sessions.with(Self.local, server) { (session) throws(WireReport) in
-          try await session.run("SELECT to_regclass('etcd.lease')").rows[0][0] != nil
+          try await session.run("SELECT to_regclass('etcd.lease')").bytes(0, 0) != nil
         }
         guard isThere == true || !node.isAlone else { continue }
         do { try await awaitSchema(server) } catch {
@@ -119,7 +123,6 @@ package final class EtcdGateway: HTTPService {
 
   /// Returns when the tables are there.
   private func awaitSchema(_ server: Server) async throws {
-    guard !hasSchema.load(ordering: .acquiring) else { return }
     let task = schema.withLock { task in
       let running = task ?? Task(executorPreference: executor) { try await self.makeSchema(server) }
       task = running
@@ -182,7 +185,7 @@ package final class EtcdGateway: HTTPService {
   ) async throws -> R {
     // A stream has shown its token long ago.
     guard parts.server.stillShows(etcdTables: [], to: login) else { throw EtcdError.invalidToken }
-    try await awaitSchema(parts.server)
+    if !hasSchema.load(ordering: .acquiring) { try await awaitSchema(parts.server) }
     let clock = LinuxClock()
     let end = clock.bootNanoseconds &+ Self.patienceNanoseconds
     while true {
@@ -198,7 +201,7 @@ package final class EtcdGateway: HTTPService {
       } catch let report as WireReport {
         let isUndone = Self.undone.contains(report.sqlState) || isRepeatable && report.sqlState.hasPrefix("08")
         guard isUndone, clock.bootNanoseconds < end, !Task.isCancelled else { throw report }
-        try await Task.sleep(for: .milliseconds(20))
+        if report.sqlState != "40P01" { try await Task.sleep(for: .milliseconds(20)) }
       }
     }
   }
@@ -225,8 +228,8 @@ package final class EtcdGateway: HTTPService {
     guard let parts = parts.withLock({ $0 }) else {
       throw EtcdError(code: 14, message: "etcdserver: the node starts")
     }
-    let (options, client) = (parts.server.services.options, ConsoleAccess.client(of: request))
-    guard request.peer.isLocal || request.isSecure || options.isInsecure else {
+    let (services, client) = (parts.server.services, ConsoleAccess.client(of: request))
+    guard request.peer.isLocal || request.isSecure || services.options.isInsecure else {
       throw EtcdError(code: 7, message: "etcdserver: beyond loopback this takes https")
     }
     if let token = request.fields["authorization"] {
@@ -235,7 +238,7 @@ package final class EtcdGateway: HTTPService {
       }
       return (login, parts)
     }
-    guard options.authentication(for: client) == .trust || method.path == "auth/authenticate" else {
+    guard services.options.authentication(for: client) == .trust || method.path == "auth/authenticate" else {
       throw EtcdError(
         code: 16, message: "etcdserver: user name is empty: ask /v3/auth/authenticate for a token (etcdctl: --user)")
     }

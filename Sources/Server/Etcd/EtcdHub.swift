@@ -7,7 +7,7 @@ internal import Wire
 
 // Watches. The node's hub hears that something has happened (NOTIFY travels with the commit), reads what it was once, and hands it
 // to all watches: ten thousand of them cost no more statements than one. It reads what this node has applied, so a change of leader
-// does not interrupt it. What the node's own clients have put it knows without reading (EtcdEchoes.swift).
+// does not interrupt it. What the node's own clients have written it knows without reading (EtcdEchoes.swift).
 //
 //   a watch begins ── from an earlier revision: reads what is kept, up to where the others are ──▶ is one of the others
 //   its client is congested ── its watches leave the others, and read for themselves at its pace ──▶ the same
@@ -28,7 +28,9 @@ final class EtcdHub: Sendable {
     var last: Int64 = 0
     /// Somebody wants `last` to pass commits that had no events.
     var isAsked = false
-    /// How many commits in a row, up to `last`, were puts of this node's clients.
+    /// The hub reads what follows `last`, or does not listen: nobody else moves it.
+    var isReading = true
+    /// How many commits in a row, up to `last`, were writes of this node's clients.
     var echoCount = 0
     var watches = EtcdWatchTable()
     /// When watches were asked whether they want to hear that nothing happens.
@@ -42,9 +44,10 @@ final class EtcdHub: Sendable {
   private static let restNanoseconds: UInt64 = 1_000_000_000
   /// After so many, notifications are not expected to tell anything new.
   private static let trustedEchoCount = 256
+  private static let fewWatches = 16
   private let state = Mutex(State())
   /// Apart from `state`: writers do not wait while watches are told.
-  private let echoes = Mutex(EtcdEchoes<EtcdEvent>())
+  private let echoes = Mutex(EtcdEchoes<[EtcdEvent]>())
   private let wantsEchoes = Atomic(false)
   /// Has the hub look what there is to do.
   private let bell = Mutex<AsyncStream<Void>.Continuation?>(nil)
@@ -155,18 +158,28 @@ final class EtcdHub: Sendable {
     wakeWaiters()
   }
 
-  /// Runs `put`, which is this transaction, and returns its version; 0 if it has put nothing.
-  func echo(_ transaction: Int64, _ put: () async throws -> EtcdPair?) async rethrows -> Int64 {
-    guard wantsEchoes.load(ordering: .relaxed) else { return try await put()?.modified ?? 0 }
-    var done: (version: Int64, event: EtcdEvent)?
+  /// Runs `write`, which is this transaction, and returns its version; nil if it has changed nothing.
+  func echo(_ transaction: Int64, _ write: () async throws -> [EtcdPair]) async rethrows -> Int64? {
+    guard wantsEchoes.load(ordering: .relaxed) else { return try await write().first?.modified }
+    var done: (version: Int64, event: [EtcdEvent])?
     echoes.withLock { $0.expect(transaction) }
     defer {
-      echoes.withLock { $0.settle(transaction, done) }
-      ring()
+      let isLast = echoes.withLock { echoes in
+        echoes.settle(transaction, done)
+        return !echoes.expectsAny
+      }
+      if !isLast || !tellAtOnce() { ring() }
     }
-    guard let pair = try await put() else { return 0 }
-    if pair.modified > 0 { done = (pair.modified, EtcdEvent(pair)) }
-    return pair.modified
+    let changes = try await write()
+    if let version = changes.first?.modified, version > 0 { done = (version, changes.map { EtcdEvent($0) }) }
+    return changes.first?.modified
+  }
+
+  /// A lone writer tells a few watches by itself: to wake the hub's loop takes longer. False: something is left for the hub.
+  private func tellAtOnce() -> Bool {
+    state.withLockIfAvailable { state in
+      !state.isReading && state.watches.all.count <= Self.fewWatches && tellEchoes([], &state)
+    } ?? false
   }
 
   // MARK: Listening
@@ -189,6 +202,7 @@ final class EtcdHub: Sendable {
     bell.withLock { $0 = teller }
     defer {
       database?.notifications.ignore(listener)
+      state.withLock { $0.isReading = true }
       wantsEchoes.store(false, ordering: .relaxed)
       echoes.withLock { $0.forget() }
     }
@@ -222,24 +236,32 @@ final class EtcdHub: Sendable {
     state.withLock { state in
       // Nobody wants to hear what happens: the next watch says from where on.
       if state.watches.all.isEmpty, state.behind.isEmpty, state.waiters.isEmpty { state.last = 0 }
-      guard let database else { return false }
-      let isWanted = state.last > 0 && state.watches.countWithPrevious == 0
-      wantsEchoes.store(isWanted, ordering: .relaxed)
-      let (events, mustRead) = echoes.withLock { echoes -> ([EtcdEvent], Bool) in
-        for word in said { echoes.hear(of: Int64(word.payload), at: Int64(word.version.rawValue)) }
-        if isWanted { return echoes.take(after: state.last, applied: Int64(database.manager.visibleVersion.rawValue)) }
-        echoes.forget()
-        return ([], true)
-      }
-      if mustRead { state.echoCount = 0 }
-      if let revision = events.last?.revision {
-        state.echoCount = revision - state.last == events.count ? state.echoCount + events.count : 0
-        tell(events, through: revision, &state)
-      }
+      let isTold = tellEchoes(said, &state)
       // Now and then all the same: a writer may wait long for its answer.
-      return !exchange(&state.isAsked, with: false) && !mustRead
-        && LinuxClock().bootNanoseconds &- state.lastRest < Self.restNanoseconds
+      state.isReading =
+        exchange(&state.isAsked, with: false) || !isTold
+        || LinuxClock().bootNanoseconds &- state.lastRest >= Self.restNanoseconds
+      return !state.isReading
     }
+  }
+
+  /// False: what follows them is to be read.
+  private func tellEchoes(_ said: [SQLNotification], _ state: inout State) -> Bool {
+    guard let database else { return false }
+    let isWanted = state.last > 0 && state.watches.countWithPrevious == 0
+    wantsEchoes.store(isWanted, ordering: .relaxed)
+    let (commits, mustRead) = echoes.withLock { echoes -> ([[EtcdEvent]], Bool) in
+      for word in said { echoes.hear(of: Int64(word.payload), at: Int64(word.version.rawValue)) }
+      if isWanted { return echoes.take(after: state.last, applied: Int64(database.manager.visibleVersion.rawValue)) }
+      echoes.forget()
+      return ([], true)
+    }
+    if mustRead { state.echoCount = 0 }
+    if let revision = commits.last?.first?.revision {
+      state.echoCount = revision - state.last == commits.count ? state.echoCount + commits.count : 0
+      tell(commits.count == 1 ? commits[0] : commits.flatMap { $0 }, through: revision, &state)
+    }
+    return !mustRead
   }
 
   /// Ends those whose roles may not hear any more.

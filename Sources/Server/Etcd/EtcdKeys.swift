@@ -23,18 +23,30 @@ struct EtcdPair: Sendable {
   var modified: Int64
   var version: Int64
   var lease: Int64
+  /// Of a change: then only `key` and `modified` count.
+  var isDeleted = false
 
   /// As a transaction left it that was committed at `revision`.
-  func told(at revision: Int64) -> EtcdMessage.Value {
-    .message(
-      EtcdMessage(
-        .pair,
-        [
-          ("key", .bytes(key)), ("create_revision", .integer(created == 0 ? revision : created)),
-          ("mod_revision", .integer(modified == 0 ? revision : modified)), ("version", .integer(version)),
-          ("value", .bytes(value)), ("lease", .integer(lease)),
-        ]))
+  func told(at revision: Int64) -> EtcdMessage.Value { .encoded(protobuf(at: revision)) }
+
+  /// An `EtcdMessageType.pair`.
+  func protobuf(at revision: Int64) -> [UInt8] {
+    var writer = ProtobufWriter(capacity: key.count + value.count + 48)
+    writer.add(1, key)
+    if !isDeleted { writer.add(2, created == 0 ? revision : created) }
+    writer.add(3, modified == 0 ? revision : modified)
+    writer.add(4, version)
+    writer.add(5, value)
+    writer.add(6, lease)
+    return writer.bytes
   }
+}
+
+/// What is to be written.
+struct EtcdPut {
+  var key: [UInt8]
+  var value: [UInt8]
+  var lease: Int64
 }
 
 /// Keys from `first` up to `end`, which is not among them; nil: to the last.
@@ -69,7 +81,9 @@ struct EtcdRange: Sendable {
   }
 
   /// Nil: there may be several.
-  var onlyKey: [UInt8]? { end == first + [0] ? first : nil }
+  var onlyKey: [UInt8]? {
+    end?.count == first.count + 1 && end?.last == 0 && end?.starts(with: first) == true ? first : nil
+  }
 
   func contains(_ key: [UInt8]) -> Bool {
     !key.lexicographicallyPrecedes(first) && end.map { key.lexicographicallyPrecedes($0) } ?? true
@@ -90,7 +104,7 @@ struct EtcdKeys {
   /// Under which the transaction's changes stand in etcd.event, and are told of.
   private(set) lazy var transaction = EtcdKeys.transactionNumber()
   /// Numbers the changes of a transaction.
-  private var changes: Int64 = 0
+  private(set) var changes: Int64 = 0
 
   init(_ session: EtcdSession) { self.session = session }
 
@@ -129,10 +143,10 @@ struct EtcdKeys {
 
   private static func pair(_ rows: EtcdRows, _ row: Int, from column: Int = 0) -> EtcdPair? {
     guard let key = rows.bytes(row, column) else { return nil }
+    let (value, modified) = (rows.bytes(row, column + 1), rows.integer(row, column + 3) ?? 0)
     return EtcdPair(
-      key: key, value: rows.bytes(row, column + 1) ?? [], created: rows.integer(row, column + 2) ?? 0,
-      modified: rows.integer(row, column + 3) ?? 0, version: rows.integer(row, column + 4) ?? 0,
-      lease: rows.integer(row, column + 5) ?? 0)
+      key: key, value: value ?? [], created: rows.integer(row, column + 2) ?? modified, modified: modified,
+      version: rows.integer(row, column + 4) ?? 0, lease: rows.integer(row, column + 5) ?? 0, isDeleted: value == nil)
   }
 
   /// The keys of a range, and the version at which they are so.
@@ -150,7 +164,7 @@ struct EtcdKeys {
 
   /// What the statement of a reading has given.
   static func found(_ rows: EtcdRows) -> (pairs: [EtcdPair], revision: Int64) {
-    (rows.rows.indices.compactMap { pair(rows, $0, from: 1) }, rows.integer(0, 0) ?? 0)
+    (rows.rows.compactMap { pair(rows, $0, from: 1) }, rows.integer(0, 0) ?? 0)
   }
 
   /// In a transaction of its own that shows an earlier version, not within another one. Nil where that version lacks the tables.
@@ -169,71 +183,94 @@ struct EtcdKeys {
   // MARK: Writing
 
   /// Writes a key, and returns it as it is then.
+  ///
+  /// - Parameter hasLease: the key is under that lease already. Otherwise the lease must be there.
   @discardableResult
-  mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) async throws -> EtcdPair {
-    try await put(putting(Self.plainPut, key, value, lease), key, value, lease)
-  }
-
-  /// The same under a lease, which must be there.
-  @discardableResult
-  mutating func put(_ key: [UInt8], _ value: [UInt8], heldBy lease: Int64) async throws -> EtcdPair {
-    try await put(putting(key, value, heldBy: lease), key, value, lease)
-  }
-
-  private func put(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws
-    -> EtcdPair
-  {
-    guard let pair = try await write(statement, key, value, lease) else { throw EtcdError.leaseNotFound }
+  mutating func put(_ put: EtcdPut, hasLease: Bool = false) async throws -> EtcdPair {
+    let statement = put.lease == 0 || hasLease ? putting(Self.plainPut, put) : putting(leased: put)
+    guard let pair = try await write(statement, put) else { throw EtcdError.leaseNotFound }
     return pair
   }
 
-  /// Nil where the key is not as expected.
-  mutating func swap(_ swap: EtcdSwap) async throws -> EtcdPair? {
-    var statement = putting(swap.text, swap.key, swap.value, 0)
-    if let expected = swap.expected { statement.parameters.append(expected) }
-    return try await write(statement, swap.key, swap.value, 0)
+  /// Writes different keys, without a lease, by one statement; returns them as they are then.
+  mutating func put(_ puts: [EtcdPut]) async throws -> [EtcdPair] {
+    // Who lock keys in one order do not wait for each other in a circle.
+    let order = puts.indices.sorted { puts[$0].key.lexicographicallyPrecedes(puts[$1].key) }
+    let done = try await session.run(
+      Self.manyPuts,
+      [
+        .keys(order.map { puts[$0].key }), .keys(order.map { puts[$0].value }), .keys(puts.map(\.key)),
+        .integer(transaction), .integer(changes),
+      ])
+    changes += Int64(puts.count)
+    guard done.rows.count == puts.count else {
+      throw EtcdError(code: 2, message: "etcdserver: a trigger has left keys out")
+    }
+    return done.rows.sorted { order[$0] < order[$1] }.map { Self.written(puts[order[$0]], done, $0) }
   }
 
-  private func write(_ statement: EtcdStatement, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) async throws
-    -> EtcdPair?
-  {
+  /// The changes that it has made, in their order; none where a key is not as expected.
+  mutating func take(_ shortcut: EtcdShortcut) async throws -> [EtcdPair] {
+    switch shortcut {
+    case .puts(let puts) where puts.count > 1: return try await put(puts)
+    case .puts(let puts): return [try await put(puts[0])]
+    case .swap(let put, let text, let expected):
+      var statement = putting(text, put)
+      statement.parameters += expected
+      return try await write(statement, put).map { [$0] } ?? []
+    case .deletion(let key, let condition, let expected):
+      let done = try await delete(where: condition, [.bytes(key)] + expected, isOne: true)
+      guard done.count > 0 else { return [] }
+      return [
+        EtcdPair(key: key, value: [], created: 0, modified: done.version ?? 0, version: 0, lease: 0, isDeleted: true)
+      ]
+    }
+  }
+
+  private func write(_ statement: EtcdStatement, _ put: EtcdPut) async throws -> EtcdPair? {
     let done = try await session.run([statement])[0]
-    guard !done.rows.isEmpty else { return nil }
-    return EtcdPair(
-      key: key, value: value, created: done.integer(0, 0) ?? 0, modified: done.version ?? 0,
-      version: done.integer(0, 1) ?? 0, lease: lease)
+    return done.rows.isEmpty ? nil : Self.written(put, done, 0)
+  }
+
+  private static func written(_ put: EtcdPut, _ done: EtcdRows, _ row: Int) -> EtcdPair {
+    EtcdPair(
+      key: put.key, value: put.value, created: done.integer(row, 0) ?? 0, modified: done.version ?? 0,
+      version: done.integer(row, 1) ?? 0, lease: put.lease)
   }
 
   /// The statement that writes a key, if there is the lease; it has a row then. It has the lease stay until the transaction ends:
   /// see `revoke`.
-  mutating func putting(_ key: [UInt8], _ value: [UInt8], heldBy lease: Int64) -> EtcdStatement {
-    putting(Self.heldPut, key, value, lease)
-  }
+  mutating func putting(leased put: EtcdPut) -> EtcdStatement { putting(Self.heldPut, put) }
 
-  private mutating func putting(_ text: String, _ key: [UInt8], _ value: [UInt8], _ lease: Int64) -> EtcdStatement {
+  private mutating func putting(_ text: String, _ put: EtcdPut) -> EtcdStatement {
     changes += 1
-    return EtcdStatement(text, [.bytes(key), .bytes(value), .integer(lease), .integer(transaction), .integer(changes)])
+    return EtcdStatement(
+      text, [.bytes(put.key), .bytes(put.value), .integer(put.lease), .integer(transaction), .integer(changes)])
   }
 
-  private static let plainPut = text(ofPutting: "VALUES ($1, $2, 1, $3)")
-  private static let heldPut = text(
-    ofPutting: "SELECT $1, $2, 1, id FROM (SELECT id FROM etcd.lease WHERE id = $3 FOR SHARE) held")
+  static let heldLease = "(SELECT id FROM etcd.lease WHERE id = $3 FOR SHARE)"
+  static let plainRow = "VALUES ($1, $2, 1, $3)"
+  static let heldRow = "SELECT $1, $2, 1, id FROM \(heldLease) held"
+  private static let plainPut = text(ofPutting: plainRow)
+  private static let heldPut = text(ofPutting: heldRow)
+  private static let manyPuts = text(
+    ofPutting: "SELECT *, 1, 0 FROM unnest($1, $2)", number: "$5 + array_position($3, key)")
 
-  private static func text(ofPutting row: String) -> String {
+  static func text(ofPutting row: String, number: String = "$5") -> String {
     text(
       telling: """
         INSERT INTO etcd.kv AS k (key, value, version, lease) \(row)
         ON CONFLICT (key) DO UPDATE SET value = excluded.value, lease = excluded.lease, version = k.version + 1,
-          created = coalesce(k.created, k.synod_version)
-        """)
+          created = coalesce(k.created, nullif(k.synod_version, 0))
+        """, number: number)
   }
 
   /// A statement that writes a key, with its event.
-  static func text(telling write: String) -> String {
+  static func text(telling write: String, number: String = "$5") -> String {
     """
     WITH put AS (\(write) RETURNING *)
     INSERT INTO etcd.event (transaction, number, key, value, created, version, lease)
-    SELECT $4, $5, key, value, created, version, lease FROM put
+    SELECT $4, \(number), key, value, created, version, lease FROM put
     RETURNING created, version, pg_notify('etcd', transaction::text)
     """
   }

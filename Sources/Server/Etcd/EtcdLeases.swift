@@ -63,7 +63,7 @@ extension EtcdKeys {
   mutating func lease(_ name: String, _ request: EtcdMessage) async throws -> [(String, EtcdMessage.Value?)] {
     if name == "leases" {
       let rows = try await session.run("SELECT id FROM etcd.lease ORDER BY id")
-      let leases = rows.rows.indices.compactMap { rows.integer($0, 0) }.map {
+      let leases = rows.rows.compactMap { rows.integer($0, 0) }.map {
         EtcdMessage.Value.message(EtcdMessage(.lease, [("ID", .integer($0))]))
       }
       return [("leases", .list(leases))]
@@ -105,7 +105,7 @@ extension EtcdKeys {
         WHERE NOT EXISTS (SELECT FROM etcd.lease l WHERE l.place = chosen.place)) taken
       WHERE token IS NOT NULL ON CONFLICT DO NOTHING RETURNING id
       """, [.array(tried.map(\.id)), .array(tried.map(\.seconds)), .integer(Int64(tried.count))])
-    var granted = Set(made.rows.indices.compactMap { made.integer($0, 0) })
+    var granted = Set(made.rows.compactMap { made.integer($0, 0) })
     return wishes.map { granted.remove($0.id) != nil ? made.version ?? 0 : nil }
   }
 
@@ -118,7 +118,7 @@ extension EtcdKeys {
         FROM etcd.lease WHERE id = ANY ($1::bigint[])) l ON true
       """, [.array(leases)])
     var left: [Int64: Int64] = [:]
-    for row in rows.rows.indices { if let id = rows.integer(row, 1) { left[id] = rows.integer(row, 2) } }
+    for row in rows.rows { if let id = rows.integer(row, 1) { left[id] = rows.integer(row, 2) } }
     let revision = rows.integer(0, 0) ?? 0
     return leases.map { (left[$0] ?? 0, revision) }
   }
@@ -137,7 +137,7 @@ extension EtcdKeys {
     if withKeys {
       let held = try await session.run(
         "SELECT key FROM etcd.kv WHERE lease = $1 AND lease <> 0 ORDER BY key", [.integer(id)])
-      keys = held.rows.indices.compactMap { held.bytes($0, 0) }.map { .bytes($0) }
+      keys = held.rows.compactMap { held.bytes($0, 0) }.map { .bytes($0) }
     }
     return [
       ("ID", .integer(id)), ("TTL", .integer(left)),
@@ -150,14 +150,17 @@ extension EtcdKeys {
   /// Who writes a key under a lease locks its row. So this waits for them, and then finds the key: the transaction is one at read
   /// committed, whose statements see what was committed before each.
   ///
-  /// - Parameter claim: the token under which the open transaction has taken its place.
-  mutating func revoke(_ id: Int64, claim: Int64? = nil) async throws(WireReport) -> Bool {
-    let ended = try await session.run("DELETE FROM etcd.lease WHERE id = $1 RETURNING place, token", [.integer(id)])
+  /// - Parameter claim: its place, and the token under which the open transaction has taken that. A lease of the number at
+  ///   another place is a new one.
+  mutating func revoke(_ id: Int64, claim: (place: Int64, token: Int64)? = nil) async throws(WireReport) -> Bool {
+    let ended = try await session.run(
+      "DELETE FROM etcd.lease WHERE id = $1 AND $2 IN (-1, place) RETURNING place, token",
+      [.integer(id), .integer(claim?.place ?? -1)])
     guard let place = ended.rows.isEmpty ? nil : ended.integer(0, 0) else { return false }
     _ = try await delete(where: "lease = $1 AND lease <> 0", [.integer(id)])
     // Who takes the place finds it given back: both come with the commit.
     _ = try await session.run([
-      Self.yielding(place, claim ?? ended.integer(0, 1) ?? 0),
+      Self.yielding(place, claim?.token ?? ended.integer(0, 1) ?? 0),
       EtcdStatement("INSERT INTO etcd.free (place) VALUES ($1) ON CONFLICT DO NOTHING", [.integer(place)]),
     ])
     return true
@@ -183,7 +186,7 @@ extension EtcdSession {
 
   func end(leases ended: EtcdRows) async throws {
     for start in stride(from: 0, to: ended.rows.count, by: Self.batchSize) {
-      _ = try await transaction(isSerializable: false) { keys in
+      _ = try await transaction { keys in
         for row in start..<min(start + Self.batchSize, ended.rows.count) {
           guard let id = ended.integer(row, 0), let place = ended.integer(row, 1) else { continue }
           let taken = try await run(
@@ -191,7 +194,7 @@ extension EtcdSession {
           // Who has given a sign of life meanwhile goes on.
           guard let token = taken.integer(0, 0) else { continue }
           // Another node may have ended it.
-          if try await !keys.revoke(id, claim: token) { _ = try await run([EtcdKeys.yielding(place, token)]) }
+          if try await !keys.revoke(id, claim: (place, token)) { _ = try await run([EtcdKeys.yielding(place, token)]) }
         }
         return { _ in [] }
       }

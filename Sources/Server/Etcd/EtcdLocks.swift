@@ -20,7 +20,7 @@ extension EtcdGateway {
     // Who asks again under the same lease keeps its place. Who was before can only be read behind the commit.
     let done = try await ask(login, parts, isRepeatable: true) { session in
       var keys = EtcdKeys(session)
-      return try await session.run([keys.putting(key, value, heldBy: lease), first])
+      return try await session.run([keys.putting(leased: EtcdPut(key: key, value: value, lease: lease)), first])
     }
     guard !done[0].rows.isEmpty else { throw EtcdError.leaseNotFound }
     var created = done[0].integer(0, 0) ?? done[0].version ?? 0
@@ -59,7 +59,7 @@ extension EtcdGateway {
     }
     while !Task.isCancelled {
       var last = EtcdReading(EtcdRange(prefix: prefix))
-      (last.order, last.limit, last.hasValues) = ("3 DESC, key DESC", 2, false)
+      (last.order, last.limit, last.hasValues) = (EtcdReading.created + " DESC, key DESC", 2, false)
       last.require("(\(EtcdReading.created), key) <=", .integer(created), .bytes(key))
       let (pairs, revision) = try await read(last)
       guard pairs.first?.key == key else {
@@ -85,7 +85,7 @@ extension EtcdGateway {
       guard let leader = pairs.first else { throw EtcdError(code: 5, message: "election: no leader") }
       return ([("kv", leader.told(at: revision))], revision)
     case "lock/unlock":
-      return try await release(request.bytes("key"), created: 0, value: nil, session)
+      return try await release(request.bytes("key"), created: nil, value: nil, session)
     default:
       guard let leader = request.message("leader") else { throw EtcdError.invalid("leader is not provided") }
       let value = path == "election/proclaim" ? request.bytes("value") : nil
@@ -93,22 +93,23 @@ extension EtcdGateway {
     }
   }
 
-  /// Gives a place up, or says something else from it (`value`). It must still be the one that was created then; 0: any.
+  /// Gives a place up, or says something else from it (`value`). It must still be the one that was created then; nil: any.
   private func release(
-    _ key: [UInt8], created: Int64, value: [UInt8]?, _ session: EtcdSession
+    _ key: [UInt8], created: Int64?, value: [UInt8]?, _ session: EtcdSession
   ) async throws -> Told {
     guard let value else {
       // One statement finds it and deletes it.
       var keys = EtcdKeys(session)
-      let own = "key = $1 AND ($2 = 0 OR coalesce(created, synod_version) = $2)"
-      return ([], try await keys.delete(where: own, [.bytes(key), .integer(created)], isOne: true).version ?? 0)
+      let own = created == nil ? "key = $1" : "key = $1 AND coalesce(created, synod_version) = $2"
+      let done = try await keys.delete(where: own, [.bytes(key)] + (created.map { [.integer($0)] } ?? []), isOne: true)
+      return ([], done.count > 0 ? done.version ?? 0 : try await keys.revision())
     }
-    let done = try await session.transaction { keys in
+    let done = try await session.transaction(EtcdFootprint(writing: key)) { keys in
       let own = try await keys.read(EtcdRange(key: key)).pairs.first
-      guard let own, created == 0 || own.created == created else {
+      guard let own, own.created == created else {
         throw EtcdError(code: 9, message: "election: not leader")
       }
-      try await keys.put(key, value, lease: own.lease)
+      try await keys.put(EtcdPut(key: key, value: value, lease: own.lease), hasLease: true)
       return { _ in [] }
     }
     return ([], done.revision)

@@ -5,8 +5,18 @@ internal import Wire
 // Proto3's JSON: names as in the definition or in camel case, long numbers are texts, and bytes are base64.
 
 extension EtcdMessage {
-  package var json: JSONValue {
-    .object(fields.filter { !$0.value.isZero }.map { name, value in (name, json(name, value)) })
+  package var json: JSONValue { .object(jsonMembers) }
+
+  var jsonMembers: [(String, JSONValue)] {
+    fields.filter { !$0.value.isZero }.map { ($0.name, json($0.name, $0.value)) }
+  }
+
+  private func decoded(_ name: String, _ bytes: [UInt8]) -> EtcdMessage {
+    guard case .message(let inner) = type.field(name)?.kind, let message = try? EtcdMessage(inner(), protobuf: bytes)
+    else {
+      preconditionFailure("\(type.name).\(name) was not written as its type says")
+    }
+    return message
   }
 
   private func json(_ name: String, _ value: Value) -> JSONValue {
@@ -17,7 +27,7 @@ extension EtcdMessage {
     case .text(let value): .text(value)
     case .choice(let place): .text(chosen(name, place))
     case .message(let message): message.json
-    case .prepared(let message): .verbatim(message.json)
+    case .encoded(let bytes): decoded(name, bytes).json
     case .list(let values): .array(values.map { json(name, $0) })
     }
   }

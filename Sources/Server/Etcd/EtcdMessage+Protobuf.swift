@@ -8,67 +8,39 @@
 
 extension EtcdMessage {
   package var protobuf: [UInt8] {
-    var output: [UInt8] = []
-    output.reserveCapacity(80)
-    write(to: &output)
-    return output
+    var writer = ProtobufWriter(capacity: fields.reduce(0) { $0 + $1.value.roughSizeBytes })
+    for field in fields where !field.value.isZero {
+      if let number = type.number(of: field.name) { Self.write(number, field.value, to: &writer) }
+    }
+    return writer.bytes
   }
 
-  private func write(to output: inout [UInt8]) {
-    for (name, value) in fields where !value.isZero {
-      guard let number = type.number(of: name) else { continue }
-      if case .list(let values) = value {
-        for value in values { Self.write(number, value, to: &output) }
-      } else {
-        Self.write(number, value, to: &output)
-      }
-    }
-  }
-
-  private static func write(_ number: Int, _ value: Value, to output: inout [UInt8]) {
-    func write(tag form: UInt64) { Self.write(UInt64(number) << 3 | form, to: &output) }
-    func write(_ bytes: some Collection<UInt8>) {
-      write(tag: 2)
-      Self.write(UInt64(bytes.count), to: &output)
-      output += bytes
-    }
+  private static func write(_ number: Int, _ value: Value, to writer: inout ProtobufWriter) {
     switch value {
-    case .integer(let value):
-      write(tag: 0)
-      Self.write(UInt64(bitPattern: value), to: &output)
-    case .bool(let value):
-      write(tag: 0)
-      output.append(value ? 1 : 0)
-    case .choice(let place):
-      write(tag: 0)
-      Self.write(UInt64(place), to: &output)
-    case .bytes(let bytes): write(bytes)
-    case .text(let text): write(text.utf8)
-    case .prepared(let message): write(message.protobuf)
-    case .message(let message):
-      write(tag: 2)
-      let start = output.count
-      message.write(to: &output)
-      var length: [UInt8] = []
-      Self.write(UInt64(output.count - start), to: &length)
-      output.insert(contentsOf: length, at: start)
-    case .list: preconditionFailure("lists are in no lists")
+    case .integer(let value): writer.add(number, value, always: true)
+    case .bool(let value): writer.add(number, value ? 1 : 0, always: true)
+    case .choice(let place): writer.add(number, Int64(place), always: true)
+    case .bytes(let bytes), .encoded(let bytes): writer.add(number, bytes, always: true)
+    case .text(let text): writer.add(number, Array(text.utf8), always: true)
+    case .message(let message): writer.add(number, message.protobuf, always: true)
+    case .list(let values): for value in values { write(number, value, to: &writer) }
     }
-  }
-
-  private static func write(_ number: UInt64, to output: inout [UInt8]) {
-    var rest = number
-    while rest >= 0x80 {
-      output.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
-    }
-    output.append(UInt8(rest))
   }
 
   /// Reads what a client sent.
   package init(_ type: EtcdMessageType, protobuf: [UInt8]) throws(EtcdError) {
     var reader = ProtobufReader(protobuf)
     self = try reader.message(type, upTo: protobuf.count, depth: 0)
+  }
+}
+
+extension EtcdMessage.Value {
+  fileprivate var roughSizeBytes: Int {
+    switch self {
+    case .bytes(let bytes), .encoded(let bytes): bytes.count + 6
+    case .list(let values): values.reduce(0) { $0 + $1.roughSizeBytes }
+    case .integer, .bool, .choice, .text, .message: 16
+    }
   }
 }
 

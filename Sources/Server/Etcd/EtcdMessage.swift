@@ -12,8 +12,8 @@ package struct EtcdMessage: Sendable {
     case choice(Int)
     case message(EtcdMessage)
     case list([Value])
-    /// A message that is told to many.
-    case prepared(EtcdPrepared)
+    /// A message in protobuf: headers, keys and events, of which most answers consist, are never made of fields.
+    case encoded([UInt8])
 
     var isZero: Bool {
       switch self {
@@ -23,33 +23,31 @@ package struct EtcdMessage: Sendable {
       case .text(let value): value.isEmpty
       case .choice(let value): value == 0
       case .list(let values): values.isEmpty
-      case .message, .prepared: false
+      case .message, .encoded: false
       }
     }
   }
 
+  struct Field {
+    let name: String
+    var value: Value
+  }
+
   let type: EtcdMessageType
-  private(set) var fields: [(name: String, value: Value)]
+  private(set) var fields: [Field]
 
   package init(_ type: EtcdMessageType, _ fields: [(String, Value?)] = []) {
     self.type = type
     self.fields = []
-    self.fields.reserveCapacity(fields.count)
-    for case (let name, let value?) in fields { self.fields.append((name, value)) }
+    self.fields.reserveCapacity(max(4, fields.count))
+    for case (let name, let value?) in fields { self.fields.append(Field(name: name, value: value)) }
     assert(self.fields.allSatisfy { type.field($0.name) != nil }, "\(type.name) has no such field: \(fields)")
-  }
-
-  /// With the fields of another message of its type, none of which it has.
-  func adding(_ other: EtcdMessage) -> EtcdMessage {
-    var whole = self
-    whole.fields += other.fields
-    return whole
   }
 
   /// Sets a field; of a list, adds to it.
   mutating func set(_ field: EtcdMessageType.Field, _ value: Value) {
-    guard let place = fields.firstIndex(where: { $0.name == field.name }) else {
-      return fields.append((field.name, field.isList ? .list([value]) : value))
+    guard let place = place(of: field.name) else {
+      return fields.append(Field(name: field.name, value: field.isList ? .list([value]) : value))
     }
     guard field.isList, case .list(var values) = fields[place].value else { return fields[place].value = value }
     // Not copied: it is nowhere else.
@@ -58,12 +56,14 @@ package struct EtcdMessage: Sendable {
     fields[place].value = .list(values)
   }
 
-  private func value(_ name: String) -> Value? {
+  private func place(of name: String) -> Int? {
     assert(type.field(name) != nil, "\(type.name) has no \(name)")
-    return fields.first { $0.name == name }?.value
+    return fields.indices.first { fields[$0].name.isQuicklyEqual(to: name) }
   }
 
-  func has(_ name: String) -> Bool { value(name) != nil }
+  private func value(_ name: String) -> Value? { place(of: name).map { fields[$0].value } }
+
+  func has(_ name: String) -> Bool { place(of: name) != nil }
 
   func bytes(_ name: String) -> [UInt8] { if case .bytes(let value) = value(name) { value } else { [] } }
   func integer(_ name: String) -> Int64 { if case .integer(let value) = value(name) { value } else { 0 } }
@@ -96,19 +96,25 @@ package struct EtcdMessage: Sendable {
 }
 
 /// A message in both forms, made once for all who hear it.
-package final class EtcdPrepared: Sendable {
-  let message: EtcdMessage
+final class EtcdPrepared: Sendable {
+  private let message: EtcdMessage
   let protobuf: [UInt8]
   /// Made for the first who wants it: most speak gRPC.
-  private let text = Mutex<String?>(nil)
+  private let members = Mutex<[(String, JSONValue)]?>(nil)
 
   init(_ message: EtcdMessage) { (self.message, protobuf) = (message, message.protobuf) }
 
-  var json: String {
-    text.withLock { text in
-      let made = text ?? message.json.json
-      text = made
+  var jsonMembers: [(String, JSONValue)] {
+    members.withLock { members in
+      let made = members ?? message.jsonMembers.map { ($0, .verbatim($1.json)) }
+      members = made
       return made
     }
   }
+}
+
+extension String {
+  /// `==` is a call for those that differ, and most of them do in length.
+  @inline(__always)
+  func isQuicklyEqual(to other: String) -> Bool { utf8.count == other.utf8.count && self == other }
 }

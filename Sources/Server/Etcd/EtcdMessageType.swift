@@ -1,6 +1,6 @@
 /// What a message of etcd's API consists of: one description for JSON, which goes by names, and protobuf, which goes by numbers.
 package final class EtcdMessageType: Sendable {
-  package indirect enum Kind: Sendable {
+  package enum Kind: Sendable {
     case integer
     case bool
     case bytes
@@ -32,10 +32,12 @@ package final class EtcdMessageType: Sendable {
     (names, numbers) = (fields.map(\.name), fields.map(\.number))
   }
 
-  func number(of name: String) -> Int? { names.firstIndex(of: name).map { numbers[$0] } }
+  func number(of name: String) -> Int? { place(of: name).map { numbers[$0] } }
 
-  func field(_ name: String) -> Field? { fields.first { $0.name == name } }
-  func field(_ number: Int) -> Field? { fields.first { $0.number == number } }
+  private func place(of name: String) -> Int? { names.firstIndex { $0.isQuicklyEqual(to: name) } }
+
+  func field(_ name: String) -> Field? { place(of: name).map { fields[$0] } }
+  func field(_ number: Int) -> Field? { numbers.firstIndex(of: number).map { fields[$0] } }
   func field(plainName name: String) -> Field? { fields.first { $0.plainName == name } }
 }
 

@@ -1,5 +1,5 @@
 /// A method of etcd's API: where the JSON gateway has it (below `/v3/`), its name in gRPC, and its messages.
-package struct EtcdMethod: Sendable {
+package final class EtcdMethod: Sendable {
   let path: String
   package let name: String
   package let request: EtcdMessageType
@@ -43,7 +43,7 @@ package struct EtcdMethod: Sendable {
   var isRepeatable: Bool { Self.repeatable.contains(path) }
 
   private static let byPath = Dictionary(uniqueKeysWithValues: all.map { ($0.path, $0) })
-  private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
+  private static let byName = Dictionary(uniqueKeysWithValues: all.map { ("/" + $0.name, $0) })
 
   /// Leases are at two places.
   static func at(_ path: Substring) throws(EtcdError) -> EtcdMethod {
@@ -54,7 +54,7 @@ package struct EtcdMethod: Sendable {
 
   /// By the path of a call, `/SERVICE/METHOD`.
   package static func named(_ path: String) throws(EtcdError) -> EtcdMethod {
-    if let method = byName[String(path.dropFirst())] { return method }
+    if let method = byName[path] { return method }
     let hints = [
       "/etcdserverpb.Auth/": ": roles and their rights are SQL's",
       "/etcdserverpb.Cluster/MemberAdd": ": a node joins by itself (synod serve --join)",

@@ -16,8 +16,8 @@ final class EtcdNews {
   }
 
   /// The answer that has these of its events.
-  func answer(_ events: [EtcdPrepared]) -> EtcdPrepared {
-    let list = EtcdMessage.Value.list(events.map { .prepared($0) })
+  func answer(_ events: [[UInt8]]) -> EtcdPrepared {
+    let list = EtcdMessage.Value.list(events.map { .encoded($0) })
     return EtcdPrepared(EtcdMessage(.watchResponse, [("header", node.header(revisions.upperBound)), ("events", list)]))
   }
 
@@ -32,7 +32,7 @@ final class EtcdNews {
     var all: [EtcdNews] = []
     var (start, size) = (0, 0)
     for (index, event) in events.enumerated() {
-      size += (event.toldWithPrevious ?? event.told).protobuf.count
+      size += (event.toldWithPrevious ?? event.told).count
       guard index + 1 == events.count || size >= sizeBytes && events[index + 1].revision != event.revision else {
         continue
       }

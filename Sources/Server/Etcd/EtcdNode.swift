@@ -63,13 +63,13 @@ final class EtcdNode: Sendable {
   func refresh() { if let cluster { term.store(Int64(clamping: cluster.standing().term), ordering: .relaxed) } }
 
   func header(_ revision: Int64) -> EtcdMessage.Value {
-    .message(
-      EtcdMessage(
-        .header,
-        [
-          ("cluster_id", .integer(clusterID)), ("member_id", .integer(id)), ("revision", .integer(revision)),
-          ("raft_term", .integer(term.load(ordering: .relaxed))),
-        ]))
+    // The numbers of `EtcdMessageType.header`.
+    var writer = ProtobufWriter(capacity: 44)
+    writer.add(1, clusterID)
+    writer.add(2, id)
+    writer.add(3, revision)
+    writer.add(4, term.load(ordering: .relaxed))
+    return .encoded(writer.bytes)
   }
 
   /// The members of the cluster.

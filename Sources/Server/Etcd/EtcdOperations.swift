@@ -7,7 +7,10 @@ typealias EtcdAnswer = @Sendable (_ revision: Int64) -> [(String, EtcdMessage.Va
 
 extension EtcdKeys {
   private static let greatestKeySizeBytes = 64 << 10
-  private static let greatestOperationCount = 128
+  static let greatestOperationCount = 128
+  private static let orders = [
+    "VERSION": "version", "CREATE": EtcdReading.created, "MOD": EtcdReading.modified, "VALUE": "kv.value",
+  ]
   private static let filters = [
     ("min_mod_revision", EtcdReading.modified + " >="), ("max_mod_revision", EtcdReading.modified + " <="),
     ("min_create_revision", EtcdReading.created + " >="), ("max_create_revision", EtcdReading.created + " <="),
@@ -30,8 +33,7 @@ extension EtcdKeys {
   func range(_ request: EtcdMessage) async throws -> (answer: EtcdAnswer, revision: Int64) {
     var reading = EtcdReading(try EtcdRange(request))
     let (limit, revision) = (min(request.integer("limit"), 1 << 40), request.integer("revision"))
-    let columns = ["KEY": "key", "VERSION": "version", "CREATE": "3", "MOD": "4", "VALUE": "value"]
-    let column = columns[request.choice("sort_target")] ?? "key"
+    let column = Self.orders[request.choice("sort_target")] ?? "key"
     reading.order =
       column + (request.choice("sort_order") == "DESCEND" ? " DESC" : "") + (column == "key" ? "" : ", key")
     reading.limit = request.bool("count_only") ? 0 : limit > 0 ? limit + 1 : nil
@@ -49,7 +51,7 @@ extension EtcdKeys {
     let (pairs, read) = Self.found(rows)
     let hasMore = limit > 0 && pairs.count > limit
     let (found, total) = (
-      pairs.dropLast(hasMore ? 1 : 0), reading.isCounted ? rows.integer(0, 7) ?? 0 : Int64(pairs.count)
+      pairs.dropLast(hasMore ? 1 : 0), reading.isCounted ? rows.integer(0, 3) ?? 0 : Int64(pairs.count)
     )
     return (
       { committed in
@@ -86,6 +88,8 @@ extension EtcdKeys {
     var (key, value, lease) = (request.bytes("key"), request.bytes("value"), request.integer("lease"))
     try Self.check(key)
     let keeps = (value: request.bool("ignore_value"), lease: request.bool("ignore_lease"))
+    if keeps.value, !value.isEmpty { throw EtcdError.invalid("value is provided") }
+    if keeps.lease, lease != 0 { throw EtcdError.invalid("lease is provided") }
     let wantsPrevious = request.bool("prev_kv")
     var previous: EtcdPair?
     if keeps.value || keeps.lease || wantsPrevious { previous = try await read(EtcdRange(key: key)).pairs.first }
@@ -94,11 +98,7 @@ extension EtcdKeys {
       if keeps.value { value = previous.value }
       if keeps.lease { lease = previous.lease }
     }
-    if lease != 0, !keeps.lease {
-      try await put(key, value, heldBy: lease)
-    } else {
-      try await put(key, value, lease: lease)
-    }
+    try await put(EtcdPut(key: key, value: value, lease: lease), hasLease: keeps.lease)
     let told = wantsPrevious ? previous : nil
     return { revision in [("prev_kv", told?.told(at: revision))] }
   }
@@ -122,22 +122,29 @@ extension EtcdKeys {
   // MARK: Transactions
 
   /// What an operation of a transaction is told as.
-  private typealias Part = (name: String, type: EtcdMessageType, answer: EtcdAnswer)
+  typealias Part = (name: String, type: EtcdMessageType, answer: EtcdAnswer)
+
+  static let putPart: Part = ("response_put", .putResponse, { _ in [] })
 
   /// The operations of a branch. No key may be written twice: the order would not matter to etcd, either.
-  private mutating func run(_ operations: [EtcdMessage], _ outcomes: inout ArraySlice<Bool>) async throws -> [Part] {
+  ///
+  /// - Returns: also how many came before the first change, if there is one: they show the revision before.
+  private mutating func run(_ operations: [EtcdMessage], _ outcomes: inout ArraySlice<Bool>) async throws -> (
+    parts: [Part], earlyCount: Int
+  ) {
     guard operations.count <= Self.greatestOperationCount else {
       throw EtcdError.invalid("too many operations in txn request")
     }
-    var written: Set<[UInt8]> = []
-    var answers: [Part] = []
-    for operation in operations {
-      if let request = operation.message("request_range") {
+    let written = operations.compactMap { $0.message("request_put")?.bytes("key") }
+    guard Set(written).count == written.count else { throw EtcdError.invalid("duplicate key given in txn request") }
+    var (answers, earlyCount): ([Part], Int) = ([], 0)
+    while answers.count < operations.count {
+      let operation = operations[answers.count]
+      if case let puts = EtcdMessage.plainPuts(operations[answers.count...]), puts.count > 1 {
+        answers += try await put(puts).map { _ in Self.putPart }
+      } else if let request = operation.message("request_range") {
         answers.append(("response_range", .rangeResponse, try await operate("range", request)))
       } else if let request = operation.message("request_put") {
-        guard written.insert(request.bytes("key")).inserted else {
-          throw EtcdError.invalid("duplicate key given in txn request")
-        }
         answers.append(("response_put", .putResponse, try await operate("put", request)))
       } else if let request = operation.message("request_delete_range") {
         answers.append(("response_delete_range", .deleteResponse, try await operate("delete", request)))
@@ -146,8 +153,9 @@ extension EtcdKeys {
       } else {
         throw EtcdError.invalid("an operation is none of request_range, request_put, request_delete_range, request_txn")
       }
+      if changes == 0 { earlyCount = answers.count }
     }
-    return answers
+    return (answers, changes == 0 ? 0 : earlyCount)
   }
 
   /// Compares, and runs one of the branches, in the open transaction.
@@ -173,21 +181,17 @@ extension EtcdKeys {
   private mutating func transact(_ request: EtcdMessage, _ outcomes: inout ArraySlice<Bool>) async throws -> EtcdAnswer
   {
     let succeeded = outcomes.popFirst() ?? false
-    let answers = try await run(request.messages(succeeded ? "success" : "failure"), &outcomes)
-    return Self.answer(succeeded: succeeded, answers)
+    let (parts, earlyCount) = try await run(request.messages(succeeded ? "success" : "failure"), &outcomes)
+    return { revision in
+      let responses = parts.indices.map { Self.response(parts[$0], at: $0 < earlyCount ? revision - 1 : revision) }
+      return [("succeeded", .bool(succeeded)), ("responses", .list(responses.map { .message($0) }))]
+    }
   }
 
-  static let swapped = answer(succeeded: true, [("response_put", .putResponse, { _ in [] })])
-
-  private static func answer(succeeded: Bool, _ answers: [Part]) -> EtcdAnswer {
-    { revision in
-      let header = EtcdMessage(.header, [("revision", .integer(revision))])
-      let responses = answers.map { name, type, answer in
-        let response = EtcdMessage(type, [("header", .message(header))] + answer(revision))
-        return EtcdMessage.Value.message(EtcdMessage(.operationResponse, [(name, .message(response))]))
-      }
-      return [("succeeded", .bool(succeeded)), ("responses", .list(responses))]
-    }
+  static func response(_ part: Part, at revision: Int64) -> EtcdMessage {
+    let header = EtcdMessage(.header, [("revision", .integer(revision))])
+    let response = EtcdMessage(part.type, [("header", .message(header))] + part.answer(revision))
+    return EtcdMessage(.operationResponse, [(part.name, .message(response))])
   }
 
   private func holds(_ comparison: EtcdMessage) async throws -> Bool {
@@ -224,30 +228,36 @@ extension EtcdKeys {
 extension EtcdSession {
   /// Runs `body` in a transaction, again where others came between. Returns its answer and the revision: that of the commit, or of
   /// what was read.
+  ///
+  /// - Parameter footprint: nil where its statements lock what they rest on.
   func transaction(
-    isSerializable: Bool = true, queue: (turns: EtcdTurns, subject: [UInt8])? = nil,
-    _ body: (inout EtcdKeys) async throws -> EtcdAnswer
+    _ footprint: EtcdFootprint? = nil, _ body: (inout EtcdKeys) async throws -> EtcdAnswer
   ) async throws -> (answer: EtcdAnswer, revision: Int64) {
-    var hasTurn = false
-    defer { if hasTurn, let queue { queue.turns.end(queue.subject) } }
+    var beginning = [EtcdStatement("BEGIN ISOLATION LEVEL READ COMMITTED")]
+    if let footprint {
+      beginning =
+        footprint.writes ? beginning + [footprint.statement] : [EtcdStatement("BEGIN ISOLATION LEVEL REPEATABLE READ")]
+    }
     for attempt in 1... {
-      if !hasTurn, let queue, attempt > 1 || queue.turns.isContended(queue.subject) {
-        await queue.turns.begin(queue.subject)
-        hasTurn = true
-        try Task.checkCancellation()
-      } else if attempt > 1 {
-        try await Task.sleep(for: .microseconds(Int.random(in: 0...1000 * min(attempt, 20))))
-      }
+      if attempt > 2 { try await Task.sleep(for: .microseconds(Int.random(in: 0...1000 * min(attempt, 20)))) }
       do {
         var keys = EtcdKeys(self)
-        begin("BEGIN ISOLATION LEVEL \(isSerializable ? "SERIALIZABLE" : "READ COMMITTED")")
+        begin(beginning)
         let answer = try await body(&keys)
+        if keys.changes > 0 { return (answer, try await run("COMMIT").version ?? 0) }
         let done = try await run([EtcdKeys.snapshot, EtcdStatement("COMMIT")])
-        return (answer, done[1].version ?? done[0].integer(0, 0) ?? 0)
+        // One that has written nothing may be told the version of the session's last commit again.
+        return (answer, max(done[1].version ?? 0, done[0].integer(0, 0) ?? 0))
       } catch {
+        // A refusal may rest on a commit whose locks were given back before it was durable. An advisory lock waits for that.
+        if error is EtcdError {
+          try await run("SELECT pg_try_advisory_xact_lock_shared('etcd.kv'::regclass::oid::int, 0)")
+        }
         try await rollBack()
-        guard let report = error as? WireReport, ["40001", "40P01", "23505"].contains(report.sqlState), attempt < 100
-        else {
+        guard let report = error as? WireReport, attempt < 100 else { throw error }
+        if report.sqlState == "42883", beginning.count > 1, beginning[1].text != EtcdFootprint.wholeTable.text {
+          beginning[1] = EtcdFootprint.wholeTable
+        } else if !["40001", "40P01", "23505"].contains(report.sqlState) {
           throw error
         }
       }

@@ -7,7 +7,7 @@ struct EtcdReading {
   var order = "key"
   var limit: Int64?
   var hasValues = true
-  /// Whether all keys of the range are counted, behind each row's own columns.
+  /// Whether all keys of the range are counted.
   var isCounted = false
   private let range: String
   private var filter = ""
@@ -20,7 +20,7 @@ struct EtcdReading {
   /// The key that came first.
   init(oldestOf range: EtcdRange) {
     self.init(range)
-    (order, limit) = ("3, key", 1)
+    (order, limit) = (Self.created + ", key", 1)
   }
 
   /// - Parameter comparison: what stands before the values.
@@ -29,13 +29,14 @@ struct EtcdReading {
     parameters += values
   }
 
-  /// It has one row at least: the version is told though there be no key.
+  /// Its first row has no key, but the version and the count.
   var statement: EtcdStatement {
     EtcdStatement(
       """
-      SELECT v, k.*\(isCounted ? ", (SELECT count(*) FROM etcd.kv WHERE \(range))" : "") FROM synod_snapshot_version() v LEFT JOIN (
-        SELECT key, \(hasValues ? "value" : "NULL::bytea"), coalesce(created, synod_version), synod_version, version, lease
-        FROM etcd.kv WHERE \(range)\(filter) ORDER BY \(order)\(limit.map { " LIMIT \($0)" } ?? "")) k ON true
+      SELECT synod_snapshot_version(), NULL, NULL, \(isCounted ? "(SELECT count(*) FROM etcd.kv WHERE \(range))" : "NULL"), NULL, NULL, NULL
+      UNION ALL (
+        SELECT NULL::bigint, key, \(hasValues ? "value" : "''::bytea"), created, synod_version, version, lease
+        FROM etcd.kv WHERE \(range)\(filter) ORDER BY \(order)\(limit.map { " LIMIT \($0)" } ?? ""))
       """, parameters)
   }
 }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Platform
 internal import SQL
 internal import Synchronization
@@ -28,12 +29,20 @@ enum EtcdValue: Sendable {
     case .bytes(let bytes): bytes
     case .text(let text): Array(text.utf8)
     case .integer(let value): unsafe withUnsafeBytes(of: value.bigEndian) { unsafe Array($0) }
-    // One dimension, no nulls, the elements' type, their number, the first subscript.
-    case .keys(let keys): [1, 0, 17, keys.count, 1].flatMap(Self.word) + keys.flatMap { Self.word($0.count) + $0 }
+    case .keys(let keys): Self.content(keys)
     }
   }
 
-  private static func word(_ number: Int) -> [UInt8] { [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> $0) } }
+  private static func content(_ keys: [[UInt8]]) -> [UInt8] {
+    var writer = ByteWriter(capacity: keys.reduce(20) { $0 + 4 + $1.count })
+    // One dimension, no nulls, the elements' type, their number, the first subscript.
+    for word in [1, 0, 17, keys.count, 1] { writer.append(bigEndian: Int32(word)) }
+    for key in keys {
+      writer.append(bigEndian: Int32(key.count))
+      writer.append(key)
+    }
+    return writer.bytes
+  }
 }
 
 struct EtcdStatement: Sendable {
@@ -41,19 +50,6 @@ struct EtcdStatement: Sendable {
   var parameters: [EtcdValue] = []
 
   init(_ text: String, _ parameters: [EtcdValue] = []) { (self.text, self.parameters) = (text, parameters) }
-}
-
-/// What a statement gave.
-struct EtcdRows: Sendable {
-  var rows: [[[UInt8]?]] = []
-  /// Where the transaction stands that ended with it, if it wrote anything.
-  var version: Int64?
-
-  func bytes(_ row: Int, _ column: Int) -> [UInt8]? { rows[row][column] }
-
-  func integer(_ row: Int, _ column: Int) -> Int64? {
-    rows[row][column].map { $0.reduce(0) { $0 << 8 | Int64($1) } }
-  }
 }
 
 /// A session of the gateway's: it comes in by the same door as a driver's socket, over a line within the process, so its rights,
@@ -109,16 +105,12 @@ final class EtcdSession: Sendable {
     }.get()
   }
 
-  /// Begins a transaction with the next statement.
-  func begin(_ text: String) { client.beginning.withLock { $0 = text } }
+  /// Begins a transaction with the next statement: these run before it.
+  func begin(_ statements: [EtcdStatement]) { client.beginning.withLock { $0 = statements } }
 
   /// Ends the open transaction, if there is one, and undoes it.
   func rollBack() async throws(WireReport) {
-    let isNothingDone = client.beginning.withLock { beginning in
-      defer { beginning = nil }
-      return beginning != nil
-    }
-    if !isNothingDone { try await run("ROLLBACK") }
+    if client.beginning.withLock({ exchange(&$0, with: []).isEmpty }) { try await run("ROLLBACK") }
   }
 }
 
@@ -130,13 +122,13 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   }
 
   private let heard: (@Sendable () -> Void)?
-  /// The statement that begins a transaction, until another one follows.
-  let beginning = Mutex<String?>(nil)
+  /// The statements that begin a transaction, until another one follows.
+  let beginning = Mutex<[EtcdStatement]>([])
   private var question: Question?
   /// What the question's statements have given so far, without `rows`.
   private var results: [EtcdRows] = []
-  /// Whether the first of these is of `beginning`.
-  private var hasBegun = false
+  /// How many of these are of `beginning`.
+  private var beginningCount = 0
   private var isAsked = false
   /// Of the statement that runs.
   private var rows = EtcdRows()
@@ -163,13 +155,9 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
     precondition(self.question == nil, "a session answers one question at a time")
     if let end { return question.answer.resume(returning: .failure(end)) }
     var question = question
-    let beginning = beginning.withLock { beginning in
-      defer { beginning = nil }
-      return beginning
-    }
-    if let beginning { question.statements.insert(EtcdStatement(beginning), at: 0) }
-    hasBegun = beginning != nil
-    results = []
+    let beginning = beginning.withLock { exchange(&$0, with: []) }
+    if !beginning.isEmpty { question.statements.insert(contentsOf: beginning, at: 0) }
+    beginningCount = beginning.count
     self.question = question
     send()
     flush(connection)
@@ -178,13 +166,13 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   private func send() {
     guard session.isReady, let statement, !isAsked else { return }
     isAsked = true
-    (rows, failure) = (EtcdRows(), nil)
-    let size = statement.text.utf8.count
-    let known = names.first { $0.text.utf8.count == size && $0.text == statement.text }?.name
+    failure = nil
+    let known = names.indices.first { names[$0].text.isQuicklyEqual(to: statement.text) }.map { names[$0].name }
     newName = known == nil ? name(for: statement.text) : ""
     do throws(WireError) {
       try session.execute(
-        statement.text, as: known ?? newName, isNew: known == nil, parameterTypes: statement.parameters.map(\.type),
+        statement.text, as: known ?? newName, isNew: known == nil,
+        parameterTypes: known == nil ? statement.parameters.map(\.type) : [],
         parameters: statement.parameters.map(\.content))
     } catch { answer(.failure(error.report)) }
   }
@@ -203,7 +191,7 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
 
   private func answer(_ result: Result<[EtcdRows], WireReport>) {
     let asked = question
-    (question, isAsked) = (nil, false)
+    (question, isAsked, results, rows) = (nil, false, [], EtcdRows())
     asked?.answer.resume(returning: result)
   }
 
@@ -212,9 +200,9 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
     guard isAsked, let question else { return }
     if let failure { return answer(.failure(failure)) }
     if !newName.isEmpty, let text = statement?.text { names.append((text, newName)) }
-    results.append(rows)
+    results.append(exchange(&rows, with: EtcdRows()))
     isAsked = false
-    if results.count == question.statements.count { answer(.success(Array(results.dropFirst(hasBegun ? 1 : 0)))) }
+    if results.count == question.statements.count { answer(.success(Array(results.dropFirst(beginningCount)))) }
   }
 
   // MARK: From the line
@@ -230,24 +218,18 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   override func take(_ event: ClientSession.Event) {
     switch event {
     case .ready(let status):
-      if status == .idle { sizeBytes = 0 }
+      sizeBytes = status == .idle ? 0 : sizeBytes + rows.sizeBytes
       settle()
       send()
-    case .row(var values):
-      var row: [[UInt8]?] = []
-      while let value = values.next(in: session.input.buffer) {
-        switch value {
-        case .null: row.append(nil)
-        case .bytes(let slice): row.append(session.input.buffer.array(of: slice))
-        }
-      }
-      sizeBytes = row.reduce(sizeBytes) { $0 + 16 + ($1?.count ?? 0) }
+    case .row(let values):
       // What the hub hears goes out in several.
-      guard sizeBytes > Self.greatestSizeBytes, heard == nil else { return rows.rows.append(row) }
+      guard sizeBytes + rows.sizeBytes > Self.greatestSizeBytes, heard == nil else {
+        return rows.add(values, in: session.input.buffer)
+      }
       failure =
         failure ?? WireReport(severity: .error, sqlState: "54000", message: "a request may read 2 GiB: give it a limit")
     case .error(let report): failure = failure ?? report
-    case .parameter("synod.session_token", let token):
+    case .parameter("synod.session_token", let token) where isAsked:
       // The digits behind the cluster's name.
       rows.version = token.utf8.lastIndex(of: UInt8(ascii: ":")).flatMap {
         Int64(token[token.utf8.index(after: $0)...])
@@ -260,83 +242,4 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
       break
     }
   }
-}
-
-/// Whose state a session reads: that of the leader, with everything that was acknowledged before, or what this node has applied.
-enum EtcdReads: Sendable { case leader, thisNode }
-
-/// Sessions that wait to be used again, by the role and the place that they are of.
-final class EtcdSessions: Sendable {
-  struct Owner: Hashable, Sendable {
-    var role: String
-    /// Another role may have the name one day.
-    var roleID: UInt32?
-    var host: String
-    var reads: EtcdReads
-
-    init(_ login: ConsoleLogins.Login, _ reads: EtcdReads = .leader) {
-      (role, roleID, host, self.reads) = (login.user, login.proof?.role, login.guest.host, reads)
-    }
-  }
-  /// Of all owners together: each takes a connection's place.
-  private static let greatestIdleCount = 64
-  private let idle = Mutex<[Owner: [EtcdSession]]>([:])
-
-  /// A crowd leaves half of the connections to others. What this node answers by itself does not wait behind those who wait for a
-  /// leader.
-  private let turns = EtcdTurns()
-
-  /// Runs `body` with a session, which it leaves outside of a transaction.
-  func with<R: Sendable>(
-    _ login: ConsoleLogins.Login, _ server: Server, reads: EtcdReads = .leader,
-    _ body: (EtcdSession) async throws(WireReport) -> R
-  ) async throws(WireReport) -> R {
-    if reads == .leader { await turns.begin(places: max(1, server.services.options.maximumConnections / 2)) }
-    defer { if reads == .leader { turns.end() } }
-    let owner = Owner(login, reads)
-    let session: EtcdSession
-    if let waiting = take(owner, server) {
-      session = waiting
-    } else {
-      session = try EtcdSession(
-        server, role: login.user, guest: Guest(address: login.guest, provenRole: login.user), reads: reads)
-    }
-    let result: R
-    do throws(WireReport) { result = try await body(session) } catch {
-      // A session that an error has left in a transaction, or without its line, is not used again.
-      guard !error.severity.endsConnection, (try? await session.rollBack()) != nil else { throw error }
-      put(session, owner)
-      throw error
-    }
-    put(session, owner)
-    return result
-  }
-
-  /// One on the caller's loop, if there is one; of another loop only where more than a few are idle.
-  private func take(_ owner: Owner, _ server: Server) -> EtcdSession? {
-    let loop = server.nearLoop
-    return idle.withLock { idle in
-      guard let index = idle.index(forKey: owner) else { return nil }
-      // Sessions end with the leader that has run them.
-      while let place = idle.values[index].lastIndex(where: { $0.loop === loop })
-        ?? idle.values[index].indices.dropFirst(server.group.count - 1).last
-      {
-        let session = idle.values[index].remove(at: place)
-        if !session.hasEnded { return session }
-      }
-      return nil
-    }
-  }
-
-  private func put(_ session: EtcdSession, _ owner: Owner) {
-    idle.withLock { idle in
-      if idle[owner] == nil, let id = owner.roleID {
-        idle = idle.filter { $0.key.role != owner.role || $0.key.roleID ?? id == id }
-      }
-      guard idle.values.reduce(0, { $0 + $1.count }) < Self.greatestIdleCount else { return }
-      idle[owner, default: []].append(session)
-    }
-  }
-
-  func removeAll() { idle.withLock { $0 = [:] } }
 }

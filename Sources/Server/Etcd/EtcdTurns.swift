@@ -5,21 +5,21 @@ final class EtcdTurns: Sendable {
   private struct Queue {
     var running = 0
     var waiting: [CheckedContinuation<Void, Never>] = []
+
+    mutating func enter(_ places: Int, _ waiter: CheckedContinuation<Void, Never>?) -> Bool {
+      let isFree = running < places
+      if isFree { running += 1 } else if let waiter { waiting.append(waiter) }
+      return isFree
+    }
   }
   /// There is one while it is somebody's turn.
   private let queues = Mutex<[[UInt8]: Queue]>([:])
 
-  func isContended(_ subject: [UInt8]) -> Bool { queues.withLock { $0[subject] != nil } }
-
   /// `end` must follow.
-  func begin(_ subject: [UInt8] = [], places: Int = 1) async {
+  func begin(_ subject: [UInt8] = [], places: Int) async {
+    if queues.withLock({ $0[subject, default: Queue()].enter(places, nil) }) { return }
     await withCheckedContinuation { continuation in
-      func enter(_ queue: inout Queue) -> Bool {
-        let isFree = queue.running < places
-        if isFree { queue.running += 1 } else { queue.waiting.append(continuation) }
-        return isFree
-      }
-      if queues.withLock({ enter(&$0[subject, default: Queue()]) }) { continuation.resume() }
+      if queues.withLock({ $0[subject, default: Queue()].enter(places, continuation) }) { continuation.resume() }
     }
   }
 
@@ -32,16 +32,5 @@ final class EtcdTurns: Sendable {
       return nil
     }
     next?.resume()
-  }
-
-  /// Where a Txn is likely to meet others: in a range of keys, as locks read them, else at the first key that it writes. Nil if it
-  /// writes none by itself.
-  static func subject(of request: EtcdMessage) -> [UInt8]? {
-    let operations = request.messages("success") + request.messages("failure")
-    guard
-      let write = operations.lazy.compactMap({ $0.message("request_put") ?? $0.message("request_delete_range") }).first
-    else { return nil }
-    let reads = request.messages("compare") + operations.compactMap { $0.message("request_range") }
-    return (reads.first { $0.has("range_end") } ?? write).bytes("key")
   }
 }

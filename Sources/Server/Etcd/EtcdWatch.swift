@@ -71,7 +71,9 @@ final class EtcdWatch: Sendable {
 
   /// After ten minutes of silence, says up to where there was nothing to tell, if that is wanted: one may go on from there.
   func rest(at revision: Int64, _ now: UInt64) {
-    if wantsProgress, now &- lastWord.load(ordering: .relaxed) >= 600_000_000_000 { tell(revision, []) }
+    if wantsProgress, revision >= after, now &- lastWord.load(ordering: .relaxed) >= 600_000_000_000 {
+      tell(revision, [])
+    }
   }
 
   /// Tells what it has not heard of the news. False: not now, since its client is congested.

@@ -30,7 +30,7 @@ extension LockTable {
     if unsafe !isRangeLocked(key, for: owner),
       unsafe grantIfFree(
         stripe, owner, key, hash, strength, own: own, entry: entry,
-        goesFirst: owner.rangeLocks.contains { unsafe $0.range.contains(key) })
+        goesFirst: goesFirst(owner, at: key))
     {
       unsafe unlatch(stripe)
       waitLatch.unlock()
@@ -135,6 +135,7 @@ extension LockTable {
       leaveQueue(owner, failure, &ended)
       unsafe grantQueue(stripe, node, &ended)
       unsafe unlatch(stripe)
+      grantRanges(&ended)
     } else if let range = owner.waitRange {
       owner.rangeLocks.removeAll { $0 === range }
       leaveQueue(owner, failure, &ended)
@@ -198,6 +199,13 @@ extension LockTable {
     hasRangeLocks(besides: owner) && rangeLocks.contains { unsafe $0.holdsUp(owner, at: key) }
   }
 
+  /// Whether it has a range with the key, or such a range waits for it: so do those whom that holds up. Under `waitLatch`.
+  private func goesFirst(_ owner: LockOwner, at key: UnsafeRawBufferPointer) -> Bool {
+    rangeLocks.contains {
+      unsafe ($0.owner.takeUnretainedValue() === owner || $0.awaited.contains(owner.id)) && $0.range.contains(key)
+    }
+  }
+
   /// Locks every key of a range, existing or not, against everybody else; waits as asked.
   func lockRange(
     _ owner: LockOwner, _ range: KeyRange, timeoutNanoseconds: UInt64
@@ -246,8 +254,10 @@ extension LockTable {
   }
 
   private func isFree(_ lock: RangeLock) -> Bool {
-    lock.awaited = blockers(of: lock).map(\.id)
-    return lock.awaited.isEmpty
+    let all = blockers(of: lock)
+    // Prepared ones are numbered apart, and ask for nothing more.
+    lock.awaited = all.compactMap { $0.isPrepared ? nil : $0.id }
+    return all.isEmpty
   }
 
   /// Grants what range locks can be granted. Under `waitLatch`.

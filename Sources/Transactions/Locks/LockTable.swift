@@ -18,7 +18,7 @@ internal import Synchronization
 //    holder's arena; a crowd has a copy.
 // 4. A range lock conflicts with every lock of another transaction on a key inside. While one exists, every request of the
 //    others takes the slow path. Its holder goes before all who wait for those keys. While it waits itself, it holds up
-//    those who come later, unless it waits for them.
+//    those who come later, unless it waits for them and they ask for a single key.
 // 5. Waiting in a cycle is found when the last member begins to wait: see `LockTable+Deadlocks.swift`.
 // 6. Whoever has taken very many keys takes further ones in its own write set alone: see `LockTable+Claims.swift`. Its own
 //    node a key gets once somebody else wants it.

@@ -11,6 +11,26 @@ import Testing
     session.lines("SELECT synod_acquire_lease('job', '\(time)', \(holder), '\(patience)')").last ?? ""
   }
 
+  @Test func etcdsKeysAreLockedThoughTheyAreNotThere() throws {
+    let test = try TestSQL()
+    let (a, b) = (test.session(), test.session())
+    func fails(_ sql: String, _ state: String) -> Bool { b.lines(sql).joined().contains(state) }
+    #expect(fails("SELECT synod_lock_etcd_keys('a', '', true)", "42P01"))
+    _ = b.lines(
+      "CREATE SCHEMA etcd; CREATE TABLE etcd.kv (key bytea PRIMARY KEY); CREATE ROLE guest; SET lock_timeout = 1")
+    _ = a.lines(
+      #"""
+      BEGIN; SELECT synod_lock_etcd_keys('a', '', false), synod_lock_etcd_keys('c', 'e', false),
+        synod_lock_etcd_keys('h', 'f', true), synod_lock_etcd_keys('x', '\x00', true)
+      """#)
+    let held = ["a", "aa", "b", "c", "dz", "e", "g", "x", "zz"].filter {
+      fails("INSERT INTO etcd.kv VALUES ('\($0)')", "55P03")
+    }
+    #expect(held == ["a", "c", "dz", "x", "zz"])
+    #expect([false, true].map { fails("SELECT synod_lock_etcd_keys('a', '', \($0))", "55P03") } == [false, true])
+    #expect(fails("SET ROLE guest; SELECT synod_lock_etcd_keys('b', '', false)", "42501"))
+  }
+
   @Test func oneHolderAtATimeAndTokensOnlyGrow() throws {
     let test = try TestSQL()
     let (a, b) = (test.session(), test.session())
