@@ -227,7 +227,8 @@ final class EtcdHub: Sendable {
       guard let said = listener.take() else { return }
       node.refresh()
       if !handOnEchoes(said) { try await handOn(session) }
-      listener.isPatient.store(state.withLock { $0.echoCount >= Self.trustedEchoCount }, ordering: .relaxed)
+      listener.isPatient.store(
+        state.withLock { $0.last == 0 || $0.echoCount >= Self.trustedEchoCount }, ordering: .relaxed)
     }
   }
 

@@ -12,11 +12,10 @@ extension EtcdMessage {
   }
 
   private func decoded(_ name: String, _ bytes: [UInt8]) -> EtcdMessage {
-    guard case .message(let inner) = type.field(name)?.kind, let message = try? EtcdMessage(inner(), protobuf: bytes)
-    else {
-      preconditionFailure("\(type.name).\(name) was not written as its type says")
+    guard case .message(let inner) = type.field(name)?.kind else {
+      preconditionFailure("\(type.name).\(name) is no message")
     }
-    return message
+    return EtcdMessage(inner(), own: bytes)
   }
 
   private func json(_ name: String, _ value: Value) -> JSONValue {

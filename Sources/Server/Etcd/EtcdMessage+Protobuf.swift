@@ -32,6 +32,15 @@ extension EtcdMessage {
     var reader = ProtobufReader(protobuf)
     self = try reader.message(type, upTo: protobuf.count, depth: 0)
   }
+
+  /// Reads what the gateway has written, which may have any number of parts.
+  init(_ type: EtcdMessageType, own protobuf: [UInt8]) {
+    var reader = ProtobufReader(protobuf)
+    reader.greatestMessageCount = .max
+    do { self = try reader.message(type, upTo: protobuf.count, depth: 0) } catch {
+      preconditionFailure("\(type.name) was not written as its type says: \(error.message)")
+    }
+  }
 }
 
 extension EtcdMessage.Value {
@@ -47,7 +56,7 @@ extension EtcdMessage.Value {
 private struct ProtobufReader {
   private static let greatestDepth = 32
   /// An empty message takes two bytes on its way, and many more here.
-  private static let greatestMessageCount = 10_000
+  var greatestMessageCount = 10_000
 
   private let bytes: [UInt8]
   private var position = 0
@@ -59,7 +68,7 @@ private struct ProtobufReader {
     _ type: EtcdMessageType, upTo end: Int, depth: Int
   ) throws(EtcdError) -> EtcdMessage {
     messageCount += 1
-    guard depth < Self.greatestDepth, messageCount <= Self.greatestMessageCount else {
+    guard depth < Self.greatestDepth, messageCount <= greatestMessageCount else {
       throw .invalid("\(type.name) has too many parts")
     }
     var message = EtcdMessage(type)

@@ -95,18 +95,17 @@ package struct EtcdMessage: Sendable {
   }
 }
 
-/// A message in both forms, made once for all who hear it.
+/// An answer to watches in both forms, made once for all who hear it.
 final class EtcdPrepared: Sendable {
-  private let message: EtcdMessage
   let protobuf: [UInt8]
   /// Made for the first who wants it: most speak gRPC.
   private let members = Mutex<[(String, JSONValue)]?>(nil)
 
-  init(_ message: EtcdMessage) { (self.message, protobuf) = (message, message.protobuf) }
+  init(_ protobuf: [UInt8]) { self.protobuf = protobuf }
 
   var jsonMembers: [(String, JSONValue)] {
     members.withLock { members in
-      let made = members ?? message.jsonMembers.map { ($0, .verbatim($1.json)) }
+      let made = members ?? EtcdMessage(.watchResponse, own: protobuf).jsonMembers.map { ($0, .verbatim($1.json)) }
       members = made
       return made
     }

@@ -7,24 +7,26 @@ final class EtcdNews {
   let revisions: ClosedRange<Int64>
   /// In their order.
   let events: ArraySlice<EtcdEvent>
-  private let node: EtcdNode
+  private let header: [UInt8]
   /// The answer for who wants to hear all of it.
   private(set) lazy var told = answer(events.map(\.told))
 
-  private init(_ events: ArraySlice<EtcdEvent>, _ revisions: ClosedRange<Int64>, _ node: EtcdNode) {
-    (self.events, self.revisions, self.node) = (events, revisions, node)
+  private init(_ events: ArraySlice<EtcdEvent>, _ revisions: ClosedRange<Int64>, _ header: [UInt8]) {
+    (self.events, self.revisions, self.header) = (events, revisions, header)
   }
 
   /// The answer that has these of its events.
   func answer(_ events: [[UInt8]]) -> EtcdPrepared {
-    let list = EtcdMessage.Value.list(events.map { .encoded($0) })
-    return EtcdPrepared(EtcdMessage(.watchResponse, [("header", node.header(revisions.upperBound)), ("events", list)]))
+    // The numbers of `EtcdMessageType.watchResponse`.
+    var writer = ProtobufWriter(capacity: events.reduce(header.count + 2) { $0 + $1.count + 5 })
+    writer.add(1, header)
+    for event in events { writer.add(11, event) }
+    return EtcdPrepared(writer.bytes)
   }
 
-  /// What happened to each of its keys.
-  var byKey: [[UInt8]: EtcdNews] {
-    if let key = events.first?.key, events.allSatisfy({ $0.key == key }) { return [key: self] }
-    return Dictionary(grouping: events, by: \.key).mapValues { EtcdNews($0[...], revisions, node) }
+  /// What happened to one of its keys.
+  func part(_ events: ArraySlice<EtcdEvent>) -> EtcdNews {
+    events.count == self.events.count ? self : EtcdNews(events, revisions, header)
   }
 
   /// Divides events, never within a commit.
@@ -36,7 +38,8 @@ final class EtcdNews {
       guard index + 1 == events.count || size >= sizeBytes && events[index + 1].revision != event.revision else {
         continue
       }
-      all.append(EtcdNews(events[start...index], events[start].revision...event.revision, node))
+      all.append(
+        EtcdNews(events[start...index], events[start].revision...event.revision, node.headerInProtobuf(event.revision)))
       (start, size) = (index + 1, 0)
     }
     return all

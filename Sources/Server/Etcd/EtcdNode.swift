@@ -62,14 +62,16 @@ final class EtcdNode: Sendable {
   /// Looks who leads, for the headers of what is told from now on.
   func refresh() { if let cluster { term.store(Int64(clamping: cluster.standing().term), ordering: .relaxed) } }
 
-  func header(_ revision: Int64) -> EtcdMessage.Value {
+  func header(_ revision: Int64) -> EtcdMessage.Value { .encoded(headerInProtobuf(revision)) }
+
+  func headerInProtobuf(_ revision: Int64) -> [UInt8] {
     // The numbers of `EtcdMessageType.header`.
     var writer = ProtobufWriter(capacity: 44)
     writer.add(1, clusterID)
     writer.add(2, id)
     writer.add(3, revision)
     writer.add(4, term.load(ordering: .relaxed))
-    return .encoded(writer.bytes)
+    return writer.bytes
   }
 
   /// The members of the cluster.

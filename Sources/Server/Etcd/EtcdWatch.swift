@@ -61,7 +61,7 @@ final class EtcdWatch: Sendable {
   }
 
   func tell(_ revision: Int64, _ fields: [(String, EtcdMessage.Value?)]) {
-    tell(EtcdPrepared(EtcdMessage(.watchResponse, [("header", node.header(revision))] + fields)))
+    tell(EtcdPrepared(EtcdMessage(.watchResponse, [("header", node.header(revision))] + fields).protobuf))
   }
 
   private func tell(_ told: EtcdPrepared) {

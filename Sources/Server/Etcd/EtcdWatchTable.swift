@@ -35,8 +35,16 @@ struct EtcdWatchTable {
   func take(_ news: EtcdNews) -> [EtcdWatcher] {
     var congested: [ObjectIdentifier: EtcdWatcher] = [:]
     ofRanges.forEach(near: news.events) { if !$0.take(news) { congested[$0.watcher.id] = $0.watcher } }
-    for (key, part) in ofKeys.isEmpty ? [:] : news.byKey {
-      guard let watches = ofKeys[key]?.values else { continue }
+    // By the places of their keys, which are hashed once; most keys have no watch of their own.
+    var rest = news.events.indices.compactMap { event in
+      ofKeys.index(forKey: news.events[event].key).map { (place: $0, event: event) }
+    }[...]
+    rest.sort { $0.place < $1.place }
+    while let (place, first) = rest.first {
+      let same = rest.prefix { $0.place == place }
+      rest = rest.dropFirst(same.count)
+      let part = news.part(same.count == 1 ? news.events[first...first] : same.map { news.events[$0.event] }[...])
+      let watches = ofKeys.values[place].values
       for watch in watches where !watch.take(part, isInRange: true) { congested[watch.watcher.id] = watch.watcher }
     }
     return Array(congested.values)

@@ -86,7 +86,7 @@ final class HTTP2Connection: StreamHandler, @unchecked Sendable {
     while socket.bufferedBytes == 0, !socket.isClosed {
       while output.count < Self.writeSizeBytes, unsafe session.takeOutput({ unsafe output.append(contentsOf: $0) }) {}
       guard !output.isEmpty else { break }
-      unsafe output.withUnsafeBytes { unsafe socket.answer($0.bytes) }
+      socket.send(output)
       // An idle connection keeps little.
       output.removeAll(keepingCapacity: output.count <= 1024)
     }
