@@ -72,3 +72,13 @@ SELECT sum(nextval('drawn')) FROM generate_series(1, 300000);
 -- 15 numbers are taken by the hundred
 -- before: DROP SEQUENCE IF EXISTS drawn; CREATE SEQUENCE drawn;
 SELECT sum(setval('drawn', nextval('drawn') + 99)) FROM generate_series(1, 5000);
+
+-- 16 a primary key in another order than the rows'
+-- before: CALL remake();
+ALTER TABLE changed ADD PRIMARY KEY (code);
+-- after: SELECT count(*), sum(id), max(made) FROM changed;
+
+-- 17 another type under three indexes and a foreign key
+-- before: CALL remake(', up bigint DEFAULT 1 REFERENCES changed, PRIMARY KEY (id), UNIQUE (code), UNIQUE (made, code)');
+ALTER TABLE changed ALTER amount TYPE float8;
+-- after: SELECT count(*), sum(id), max(made) FROM changed;

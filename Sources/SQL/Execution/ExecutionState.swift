@@ -248,8 +248,13 @@ final class ExecutionState: EvaluationHost {
       && base.format.now == session.transactionStart && base.statementTime == session.statementStart
   }
 
-  func makeKeptRows(width: Int) -> KeptRows {
-    KeptRows(width: width, limitBytes: services.workMemoryBytes) {
+  /// - Parameter spare: those of an earlier execution, as wide.
+  func makeKeptRows(width: Int, reusing spare: KeptRows? = nil) -> KeptRows {
+    if let spare, spare.limitBytes == services.workMemoryBytes {
+      spare.removeAll()
+      return spare
+    }
+    return KeptRows(width: width, limitBytes: services.workMemoryBytes) {
       [unowned self] () throws(SQLError) in try services.temporaryFile()
     }
   }

@@ -61,7 +61,7 @@ final class IndexBuilder {
   /// Puts what was collected, and forgets it.
   ///
   /// - Parameter duplicate: makes the error for a key that is there already, of the key and the value that were refused.
-  func write(_ transaction: Transaction, _ duplicate: (Bytes, Bytes) -> SQLError) throws(SQLError) {
+  func write(_ transaction: Transaction, _ duplicate: (Bytes, Bytes) throws(SQLError) -> SQLError) throws(SQLError) {
     let sorted = try RowOrder.sorted(keys: entries.lazy.map(key)).map { entries[Int($0)] }
     var meter = StopMeter()
     for (place, entry) in sorted.enumerated() {
@@ -75,7 +75,7 @@ final class IndexBuilder {
         unsafe try transaction.putUnshared(key.buffer, value.buffer)
         return true
       }
-      guard isNew else { throw duplicate(key, value) }
+      guard isNew else { throw try duplicate(key, value) }
       try sqlErrors { () throws(TransactionError) in try transaction.makeRoom() }
     }
     entries.removeAll(keepingCapacity: true)

@@ -168,7 +168,7 @@ final class ModificationRunner {
       members?.finish()
       target = named
       visited.removeAll()
-      postponed = nil
+      if let rows = postponed.take(), rows.isSmall { spare = rows }
     }
     var count = 0
     // Where opening fails, too: a join reads one side of itself there.
@@ -204,12 +204,11 @@ final class ModificationRunner {
 
   /// Keeps the source's row until all are read: the source would meet what is written for it.
   private func postpone() throws(SQLError) {
-    if postponed == nil {
-      postponed = state.makeKeptRows(width: planned.saved.count)
-    }
+    if postponed == nil { postponed = state.makeKeptRows(width: planned.saved.count, reusing: spare.take()) }
     try postponed?.append(state.frame, planned.saved)
   }
   private var postponed: KeptRows?
+  private var spare: KeptRows?
   private var isReading = false
 
   /// Runs `body`, which writes. Under a WITH that changes rows all that the statement reads is what was before it

@@ -73,13 +73,7 @@ final class CommonTable {
     }
     if let rows { return rows }
     try StackGuard.check()
-    let rows: KeptRows
-    if let spare = spare.take(), spare.limitBytes == state.services.workMemoryBytes {
-      spare.removeAll()
-      rows = spare
-    } else {
-      rows = state.makeKeptRows(width: width)
-    }
+    let rows = state.makeKeptRows(width: width, reusing: spare.take())
     self.rows = rows
     context.refresh()
     if case .query(let source, _) = body { try source.open() }

@@ -202,7 +202,8 @@ final class TableWriter {
     } else {
       let id = UInt64(bitPattern: try newRowID()) ^ (1 << 63)
       unsafe key.removeAll()
-      unsafe key.append(KeySpace.prefix(table.storage))
+      unsafe key.append(KeySpace.relation)
+      unsafe key.append(big: table.storage.rawValue)
       unsafe key.append(big: id)
     }
   }
@@ -247,15 +248,22 @@ final class TableWriter {
     }
   }
 
+  /// A new row as it is stored; valid until the next call.
+  @inline(__always)
+  func encode(_ row: ValueBuffer, _ context: inout EvaluationContext) throws(SQLError) -> (key: Bytes, value: Bytes) {
+    try rowKey(row, &context)
+    unsafe rowBytes.removeAll()
+    try unsafe layout.encode(row.pointer, into: &rowBytes)
+    return unsafe (key.bytes, rowBytes.bytes)
+  }
+
   /// Inserts `row`; its generated columns are filled in, unless it `isChecked` already.
   func insert(
     _ row: ValueBuffer, isChecked: Bool = false, isRouted: Bool = false, _ transaction: Transaction,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
     if !isChecked { try check(row, isRouted: isRouted, &context) }
-    try rowKey(row, &context)
-    unsafe rowBytes.removeAll()
-    try unsafe layout.encode(row.pointer, into: &rowBytes)
+    _ = try encode(row, &context)
     refreshOwn(transaction)
     if let primary {
       guard unsafe try insertUnique(key.bytes, rowBytes.bytes, isOwn: own.isOwn[0], transaction) else {
@@ -314,29 +322,19 @@ final class TableWriter {
     unsafe builder.add(entryKey.bytes, entryValue.bytes, isUnique: isUnique)
   }
 
+  func decode(_ stored: Bytes) throws(SQLError) -> ValueBuffer {
+    let (row, view) = (ValueBuffer(table.columns.count), try RowView(stored, layout: layout))
+    for place in 0..<row.count { row[place] = try view.value(place, layout) }
+    return row
+  }
+
   /// What is wrong when an index that is being built has the same key for two rows.
-  func duplicate(
-    _ descriptor: IndexDescriptor, key: Bytes, value: Bytes, _ transaction: Transaction,
-    _ context: inout EvaluationContext
-  ) -> SQLError {
-    let row = ValueBuffer(table.columns.count)
-    var detail: String?
-    var rowKey = ByteBuffer(capacity: 64)
-    do throws(SQLError) {
-      try IndexEntry.rowKey(value, key: key, table: table.storage, into: &rowKey)
-      let found = unsafe try sqlErrors { () throws(TransactionError) in
-        unsafe try transaction.get(rowKey.bytes.buffer)
-      }
-      if let found = unsafe found, let index = indexes.first(where: { $0.descriptor.id == descriptor.id }) {
-        let view = try RowView(unsafe Bytes(found), layout: layout)
-        for place in 0..<row.count { row[place] = try view.value(place, layout) }
-        detail = index.describe(row, table, &context).map { "Key \($0) is duplicated." } ?? "Duplicate keys exist."
-      }
-    } catch { return error }
+  func unbuildable(_ index: IndexWriter, _ row: ValueBuffer?, _ context: inout EvaluationContext) -> SQLError {
+    let key = row.flatMap { index.describe($0, table, &context) }
     return SQLError(
-      .uniqueViolation, "could not create unique index \"\(descriptor.name)\"", detail: detail, schema: schemaName,
-      table: table.name,
-      constraint: descriptor.name)
+      .uniqueViolation, "could not create unique index \"\(index.descriptor.name)\"",
+      detail: key.map { "Key \($0) is duplicated." } ?? "Duplicate keys exist.", schema: schemaName, table: table.name,
+      constraint: index.descriptor.name)
   }
 
   // MARK: Exclusion constraints

@@ -219,26 +219,24 @@ extension DefinitionRunner {
     }
     tellImplicitIndex(name, "UNIQUE", table, isNew: isNew)
     let id = try newID()
-    let index = IndexDescriptor(
+    var index = IndexDescriptor(
       id: id, name: name, schema: table.schema, table: table.id, storage: id, isUnique: true,
       constraint: try newID(), nullsNotDistinct: nullsNotDistinct, keys: keys, included: included)
-    // Built as one that refuses equal keys: the rows that are there are looked at now.
-    if !isNew || !constraint.deferral.isDeferrable { try build(index, on: table, isNew: isNew, isOnly: isOnly) }
-    if constraint.deferral.isDeferrable {
-      try makeDeferrable(index, constraint.deferral, on: table, isNew: isNew, isOnly: isOnly)
-    }
+    (index.deferrable, index.initiallyDeferred) = (
+      constraint.deferral.isDeferrable, constraint.deferral.initiallyDeferred
+    )
+    try build(index, on: table, isNew: isNew, isOnly: isOnly)
+    if !isNew { try requireDistinct([index]) }
   }
 
   /// Gives a unique constraint an index that holds equal keys until the constraint is looked at.
-  private func makeDeferrable(
-    _ index: IndexDescriptor, _ deferral: Syntax.Deferral, on table: TableDescriptor, isNew: Bool, isOnly: Bool = false
-  ) throws(SQLError) {
+  private func makeDeferrable(_ index: IndexDescriptor, _ deferral: Syntax.Deferral, on table: TableDescriptor)
+    throws(SQLError)
+  {
     var later = index
-    later.deferrable = true
-    later.initiallyDeferred = deferral.initiallyDeferred
-    if !isNew { later.storage = try newID() }
-    try build(later, on: try self.table(table.id), isNew: isNew, isOnly: isOnly)
-    if !isNew { try deleteAll(index.storage) }
+    (later.deferrable, later.initiallyDeferred, later.storage) = (true, deferral.initiallyDeferred, try newID())
+    try build(later, on: try self.table(table.id), isNew: false)
+    try deleteAll(index.storage)
   }
 
   /// `ADD … USING INDEX`: an index becomes the constraint's.
@@ -299,7 +297,7 @@ extension DefinitionRunner {
       changes.put(.table(table.record))
       changes.put(.index(final))
     }
-    if constraint.deferral.isDeferrable { try makeDeferrable(final, constraint.deferral, on: table, isNew: false) }
+    if constraint.deferral.isDeferrable { try makeDeferrable(final, constraint.deferral, on: table) }
   }
 
   /// Whether `tableoid` is in the expression: it is bound as a number.

@@ -216,14 +216,12 @@ extension DefinitionRunner {
     }
   }
 
-  /// The index of a constraint that can be deferred takes equal keys: one that does not is filled, and thrown away.
+  /// The index of a constraint that can be deferred takes equal keys.
   ///
   /// - Throws: unique_violation (23505).
   func requireDistinct(_ indexes: [IndexDescriptor]) throws(SQLError) {
-    for var index in indexes where index.isUnique && !index.refusesDuplicates {
-      (index.deferrable, index.storage) = (false, try newID())
-      try GrowingIndexes([index], of: try table(index.table), self).fill()
-      try deleteAll(index.storage)
+    for index in indexes where index.isUnique && !index.refusesDuplicates {
+      try GrowingIndexes([index], of: try table(index.table), self).requireDistinct()
     }
   }
 
@@ -253,14 +251,15 @@ extension DefinitionRunner {
     let all = (newPrimary.map { [$0] } ?? []) + secondary
     // NOT VALID says nothing of the rows that are there.
     record.checks.removeAll { !$0.isValidated }
-    let target = TableDescriptor(record, indexes: all)
+    // Whoever changes their values validates them afterwards.
+    record.foreignKeys = []
+    // The other indexes are filled behind the rows, each in its own order.
+    let target = TableDescriptor(record, indexes: all.filter { $0.isPrimary || !$0.exclusion.isEmpty })
     // The rows are read through the old descriptor before the catalog changes.
-    let writer = try TableWriter(target, try session.makeBinder(), sequences: session.database.sequences)
-    writer.isBulk = true
+    let loader = try TableLoader(target, self)
     let (_, evaluator) = try makeEvaluator()
-    let transaction = self.transaction
     let fresh = ValueBuffer(target.columns.count)
-    func insert() throws(SQLError) { unsafe try writer.insert(fresh, transaction, &evaluator.context) }
+    func insert() throws(SQLError) { unsafe try loader.add(fresh, &evaluator.context) }
     // The transformation is the statement's own, checks and indexes are the owner's.
     let runsOwnersCode = try target.computesOnWrite ? session.rights().id != table.owner : false
     try forEachRow(table) { (row, _) throws(SQLError) in
@@ -268,6 +267,10 @@ extension DefinitionRunner {
       for place in 0..<fresh.count { fresh[place] = place < row.count ? row[place] : .null }
       if let transform { unsafe try transform(row, fresh, &evaluator.context) }
       if runsOwnersCode { try session.restricted(to: table.owner, insert) } else { try insert() }
+    }
+    unsafe try loader.flush(&evaluator.context)
+    if case let later = secondary.filter(\.exclusion.isEmpty), !later.isEmpty {
+      try GrowingIndexes(later, of: target, self).fill()
     }
     try apply { changes in
       changes.put(.table(final))

@@ -396,6 +396,7 @@ extension DefinitionRunner {
     noteOnCommit(create.onCommit, id)
     guard create.withData else { return "CREATE TABLE AS" }
     let writer = try TableWriter(table, try session.makeBinder(), sequences: session.database.sequences)
+    writer.isBulk = true
     let (_, evaluator) = try makeEvaluator()
     let transaction = self.transaction
     let row = ValueBuffer(table.columns.count)

@@ -280,25 +280,35 @@ final class DefinitionRunner {
     let (transaction, abridged, arena) = (
       self.transaction, AbridgedReading(isOn: places != nil), Arena(initialBytes: 256)
     )
-    let cursor = try sqlErrors { () throws(TransactionError) in
-      try transaction.cursor(KeySpace.range(table.storage), cacheUse: .borrow, abridged: abridged)
-    }
-    defer { cursor.close() }
     let row = ValueBuffer(table.columns.count)
     let decoder = RowDecoder(table.layout, columns: places?.filter { $0 < row.count } ?? Array(0..<row.count))
+    try forEachEntry(of: table.storage, abridged) { (key, value, cursor) throws(SQLError) in
+      if unsafe try !decoder.decodeUncut(value, into: row.base) {
+        abridged.isOn = false
+        arena.reset()
+        unsafe try decoder.decode(arena.copy(transaction.wholeRow(key, of: cursor)), into: row.base)
+      }
+      try body(row, key)
+    }
+  }
+
+  /// Calls `body` with the keys and values of a table or an index, in their order.
+  @inline(__always)
+  func forEachEntry(
+    of storage: ObjectID, _ abridged: AbridgedReading? = nil,
+    _ body: (Bytes, Bytes, TransactionCursor) throws(SQLError) -> Void
+  ) throws(SQLError) {
+    let cursor = try sqlErrors { () throws(TransactionError) in
+      try transaction.cursor(KeySpace.range(storage), cacheUse: .borrow, abridged: abridged)
+    }
+    defer { cursor.close() }
     let rows = RowBatch()
     while true {
       let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: rows, withKeys: true) }
       guard count > 0 else { return }
       for index in 0..<count {
         try session.checkInterrupt()
-        let key = unsafe Bytes(rows.key(index))
-        if unsafe try !decoder.decodeUncut(Bytes(rows.value(index)), into: row.base) {
-          abridged.isOn = false
-          arena.reset()
-          unsafe try decoder.decode(arena.copy(transaction.wholeRow(key, of: cursor)), into: row.base)
-        }
-        try body(row, key)
+        unsafe try body(Bytes(rows.key(index)), Bytes(rows.value(index)), cursor)
       }
     }
   }

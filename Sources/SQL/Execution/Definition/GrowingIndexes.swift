@@ -44,7 +44,6 @@ final class GrowingIndexes {
     filledCount = 0
     try changeEntries(isErasing: false) { (take) throws(SQLError) in
       try runner.forEachRow(table, reading: Set(indexes.flatMap(\.sources)).sorted()) { (row, key) throws(SQLError) in
-
         filledCount += 1
         try take(row, key, nil)
       }
@@ -75,6 +74,36 @@ final class GrowingIndexes {
     return count
   }
 
+  /// Of filled indexes over columns that take equal keys, which are neighbours there.
+  ///
+  /// - Throws: unique_violation (23505).
+  func requireDistinct() throws(SQLError) {
+    for index in indexes {
+      var last = ByteBuffer(capacity: 64)
+      var count = 0
+      try runner.forEachEntry(of: index.descriptor.storage) { (key, value, _) throws(SQLError) in
+        let columns = key.prefix(key.count - (try IndexEntry.rowKeyPart(value, key: key).count))
+        count = columns.equals(last.bytes) ? count + 1 : 1
+        last.removeAll()
+        last.append(columns)
+        guard count == 2 else { return }
+        let row = try row(ofEntry: key, value)
+        if let row, !index.descriptor.nullsNotDistinct, index.sources.contains(where: { row[$0].isNull }) { return }
+        throw unsafe writer.unbuildable(index, row, &evaluator.context)
+      }
+    }
+  }
+
+  /// Valid until the transaction reads another.
+  private func row(ofEntry key: Bytes, _ value: Bytes) throws(SQLError) -> ValueBuffer? {
+    var rowKey = ByteBuffer(capacity: 64)
+    try IndexEntry.rowKey(value, key: key, table: table.storage, into: &rowKey)
+    let found = try sqlErrors { () throws(TransactionError) in
+      unsafe try runner.transaction.get(rowKey.bytes.buffer).map { unsafe Bytes($0) }
+    }
+    return try found.map(writer.decode)
+  }
+
   private func changeEntries(isErasing: Bool, of rows: (RowTaker) throws(SQLError) -> Void) throws(SQLError) {
     try runner.session.restricted(to: table.owner) { () throws(SQLError) in
       try writeEntries(isErasing: isErasing, of: rows)
@@ -85,8 +114,8 @@ final class GrowingIndexes {
     let (builders, transaction) = (indexes.map { _ in IndexBuilder(oneOf: indexes.count) }, runner.transaction)
     func flush(_ place: Int) throws(SQLError) {
       if isErasing { return try builders[place].erase(transaction) }
-      try builders[place].write(transaction) { key, value in
-        unsafe writer.duplicate(indexes[place].descriptor, key: key, value: value, transaction, &evaluator.context)
+      try builders[place].write(transaction) { (key, value) throws(SQLError) in
+        unsafe writer.unbuildable(indexes[place], try row(ofEntry: key, value), &evaluator.context)
       }
     }
     try rows { (row, key, other) throws(SQLError) in
