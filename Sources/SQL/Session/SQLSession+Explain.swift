@@ -64,7 +64,8 @@ extension SQLSession {
       case .execute(let execute): statement = .execute(execute)
       }
     }
-    if case .execute(let execute) = statement, let known = self.prepared[execute.name.text], let inner = known.statement
+    if case .execute(let execute) = statement, case let known = try self.statement(for: execute),
+      let inner = known.statement
     {
       statement = inner
       types = known.parameterTypes
