@@ -185,7 +185,8 @@ extension EventLoop {
     var mail: [LoopWork] = []
     if !source.mail.isEmpty { swap(&mail, &source.mail) }
     source.isCheckedOut = true
-    solo.note(source.token)
+    // A line within the process works for another source.
+    if (source as? StreamConnection)?.isLineEnd != true { solo.note(source.token) }
     thread.isAlone = solo.isAlone
     enter(thread)
     source.turn(all, mail, thread)
