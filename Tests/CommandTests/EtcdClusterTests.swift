@@ -13,10 +13,10 @@ import Testing
     var members: [String] = []
   }
 
-  private func ask(_ cluster: ServedCluster, _ node: Int, _ path: String) throws -> [String: Any] {
+  private func ask(_ cluster: ServedCluster, _ node: Int, _ path: String, _ body: String = "") throws -> [String: Any] {
     let url = try #require(cluster.nodes[node]).httpURL()
     let port = try #require(url.split(separator: ":").last.flatMap { UInt16($0) })
-    let text = ServedNode.http(port, "/v3/" + path, method: "POST")
+    let text = ServedNode.http(port, "/v3/" + path, method: "POST", body: body)
     return (try? JSONSerialization.jsonObject(with: Data(text.utf8))) as? [String: Any] ?? [:]
   }
 
@@ -60,6 +60,30 @@ import Testing
     }
     #expect(isAgreed && left[0].term > all[0].term, "\(left)")
     #expect(left[0].cluster == all[0].cluster && left[0].members.count == 3)
+  }
+
+  @Test func aNodeThatStandsStillLosesItsLocks() throws {
+    let cluster = try ServedCluster(extra: { _, _ in ["--etcd"] })
+    defer { cluster.stop() }
+    #expect(try cluster.awaitReady())
+    let put = #"{"key":"YQ==","prev_kv":true}"#
+    for node in 1...3 {
+      try #require(try cluster.eventually { try ask(cluster, node, "kv/put", put)["header"] != nil })
+    }
+    let leader = try #require(cluster.leader())
+    let other = leader % 3 + 1
+    let holder = try PipedShell(try cluster.url(leader))
+    defer { holder.stop() }
+    try holder.say("BEGIN; SELECT 'held' FROM etcd.kv FOR UPDATE;", until: "held\n")
+    // Its client gives up. It is next for the key, and gets it when its node can no longer go on.
+    _ = try ask(cluster, other, "kv/put", put)
+    let silent = try #require(cluster.nodes[other]).process.processIdentifier
+    kill(silent, SIGSTOP)
+    defer { kill(silent, SIGCONT) }
+    _ = try holder.finish("COMMIT;")
+    #expect(try cluster.eventually { try ask(cluster, leader, "kv/put", put)["header"] != nil })
+    kill(silent, SIGCONT)
+    #expect(try cluster.eventually { try ask(cluster, other, "kv/put", put)["header"] != nil })
   }
 
   private static let etcdctl = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map {

@@ -73,7 +73,9 @@ final class ServedNode {
   }
 
   /// The answer's body; with `isWhole` its head, too.
-  static func http(_ port: UInt16, _ path: String, method: String = "GET", isWhole: Bool = false) -> String {
+  static func http(_ port: UInt16, _ path: String, method: String = "GET", body: String = "", isWhole: Bool = false)
+    -> String
+  {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     defer { close(descriptor) }
     var limit = timeval(tv_sec: 5, tv_usec: 0)
@@ -88,7 +90,9 @@ final class ServedNode {
       }
     }
     guard isConnected else { return "" }
-    let request = Array("\(method) \(path) HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n".utf8)
+    let request = Array(
+      "\(method) \(path) HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-length: \(body.utf8.count)\r\n\r\n\(body)"
+        .utf8)
     _ = unsafe send(descriptor, request, request.count, Int32(MSG_NOSIGNAL))
     var answer: [UInt8] = []
     var chunk = [UInt8](repeating: 0, count: 16 << 10)

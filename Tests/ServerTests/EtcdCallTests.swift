@@ -14,7 +14,7 @@ import Testing
     let client: CallingClient
 
     init(_ change: (inout ServingOptions) -> Void = { _ in }) throws {
-      running = try RunningServer(change)
+      running = try RunningServer(history: .seconds(86400), change)
       gateway.start(running.server)
       http = try HTTPServer(host: "127.0.0.1", port: 0, service: gateway) { path, _ in HTTPAnswer(200, path)
       }

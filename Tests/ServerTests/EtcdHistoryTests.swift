@@ -47,7 +47,10 @@ import Testing
       for client in 0..<clientCount {
         group.addTask {
           var (dice, steps) = (Dice(seed: seed * 100 + UInt64(client)), [Step]())
-          for _ in 0..<200 { steps.append(try await Self.ask(EtcdModel.request(&dice), etcd)) }
+          for _ in 0..<200 {
+            let revision = steps.dropLast(dice.below(3)).last?.revision ?? 0
+            steps.append(try await Self.ask(EtcdModel.request(after: revision, &dice), etcd))
+          }
           #expect(steps.map(\.place) == steps.map(\.place).sorted(), "SYNOD_SEED=\(seed)")
           return steps
         }

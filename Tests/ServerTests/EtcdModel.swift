@@ -14,20 +14,24 @@ struct EtcdModel {
 
   struct Comparison {
     var keys: Keys
-    /// Nil: the version is compared.
-    var value: String?
-    var version: Int
-    var isEqual: Bool
+    var target: String
+    var value: String
+    var number: Int
+    var result: String
 
     var json: String {
-      let target =
-        value.map { #""target":"VALUE","value":"\#(EtcdCallTests.base64($0))""# } ?? #""version":\#(version)"#
-      return #"{\#(keys.json),"result":"\#(isEqual ? "EQUAL" : "NOT_EQUAL")",\#(target)}"#
+      let fields = ["VERSION": "version", "MOD": "mod_revision", "CREATE": "create_revision", "LEASE": "lease"]
+      let operand = fields[target].map { #""\#($0)":\#(number)"# } ?? #""value":"\#(EtcdCallTests.base64(value))""#
+      return #"{\#(keys.json),"result":"\#(result)","target":"\#(target)",\#(operand)}"#
+    }
+
+    func isSo<T: Comparable>(_ own: T, _ wanted: T) -> Bool {
+      ["EQUAL": own == wanted, "LESS": own < wanted, "GREATER": own > wanted][result] ?? (own != wanted)
     }
   }
 
   enum Request {
-    case range(Keys)
+    case range(Keys, revision: Int = 0)
     case put(String, value: String, lease: Int, tellsPrevious: Bool)
     case delete(Keys, tellsPrevious: Bool)
     case transaction([Comparison], [Request], [Request])
@@ -46,7 +50,7 @@ struct EtcdModel {
         list(requests.map { #"{"request_\#($0.names.field)":\#($0.json)}"# })
       }
       return switch self {
-      case .range(let keys): "{\(keys.json)}"
+      case .range(let keys, let revision): #"{\#(keys.json),"revision":\#(revision)}"#
       case .put(let key, let value, let lease, let tells):
         #"{\#(Keys(first: key).json),"value":"\#(EtcdCallTests.base64(value))","lease":\#(lease),"prev_kv":\#(tells)}"#
       case .delete(let keys, let tells): #"{\#(keys.json),"prev_kv":\#(tells)}"#
@@ -58,15 +62,22 @@ struct EtcdModel {
 
   static let lease = 7
 
-  private var pairs: [String: (value: String, created: Int, modified: Int, version: Int, lease: Int)] = [:]
+  private typealias Pairs = [String: (value: String, created: Int, modified: Int, version: Int, lease: Int)]
+  private var pairs: Pairs = [:]
+  /// At the revisions that were told.
+  private var states: [Int: Pairs] = [:]
   /// What a watch of everything is told.
   private(set) var events: [String] = []
 
   static func list(_ items: [String]) -> String { "[" + items.joined(separator: ",") + "]" }
 
   mutating func answer(_ request: Request, at revision: Int) -> String {
+    defer { states[revision] = pairs }
     switch request {
-    case .range(let keys): return #"{"kvs":\#(Self.list(found(keys).map(told))),"count":\#(found(keys).count)}"#
+    case .range(let keys, let earlier):
+      let now = exchange(&pairs, with: states[earlier] ?? pairs)
+      defer { pairs = now }
+      return #"{"kvs":\#(Self.list(found(keys).map(told))),"count":\#(found(keys).count)}"#
     case .put(let key, let value, let lease, let tells):
       let before = tells ? told(key) : "null"
       pairs[key] = (value, pairs[key]?.created ?? revision, revision, (pairs[key]?.version ?? 0) + 1, lease)
@@ -96,9 +107,11 @@ struct EtcdModel {
 
   private func holds(_ comparison: Comparison) -> Bool {
     let all = found(comparison.keys).compactMap { pairs[$0] }
-    if all.isEmpty { return comparison.value == nil && (comparison.version == 0) == comparison.isEqual }
+    if all.isEmpty { return comparison.target != "VALUE" && comparison.isSo(0, comparison.number) }
     return all.allSatisfy { pair in
-      (comparison.value.map { $0 == pair.value } ?? (pair.version == comparison.version)) == comparison.isEqual
+      let own = ["VERSION": pair.version, "MOD": pair.modified, "CREATE": pair.created, "LEASE": pair.lease]
+      return own[comparison.target].map { comparison.isSo($0, comparison.number) }
+        ?? comparison.isSo(pair.value, comparison.value)
     }
   }
 
@@ -107,17 +120,26 @@ struct EtcdModel {
   private static let names = ["a", "b", "c", "d", "e"]
   private static let values = ["", "x"]
 
-  static func request(_ dice: inout Dice) -> Request {
+  /// - Parameter revision: one that its client was told.
+  static func request(after revision: Int, _ dice: inout Dice) -> Request {
     let key = dice.pick(names)
     if dice.chance(35) { return operation(key, mayDeleteMany: true, &dice) }
     let comparisons = (0..<dice.pick([0, 1, 1, 1, 2])).map { _ in
-      Comparison(
-        keys: keys(dice.chance(50) ? key : dice.pick(names), &dice), value: dice.chance(40) ? dice.pick(values) : nil,
-        version: dice.below(2), isEqual: dice.chance(75))
+      let (target, number) = dice.pick([
+        ("VALUE", 0), ("VALUE", 0), ("VERSION", 1), ("MOD", revision), ("CREATE", revision), ("LEASE", lease),
+      ])
+      return Comparison(
+        keys: keys(dice.chance(50) ? key : dice.pick(names), &dice), target: target, value: dice.pick(values),
+        number: dice.chance(35) ? 0 : number,
+        result: dice.chance(65) ? "EQUAL" : dice.pick(["NOT_EQUAL", "LESS", "GREATER"]))
     }
     func branch() -> [Request] {
       let others = names.filter { $0 != key && dice.chance(20) }
-      return ([key] + others).map { operation($0, mayDeleteMany: others.isEmpty, &dice) }
+      if dice.chance(25) {
+        return ([key] + others).map { .range(Keys(first: $0), revision: dice.pick([0, revision])) }
+      }
+      let past: [Request] = dice.chance(15) ? [.range(keys(key, &dice), revision: revision)] : []
+      return ([key] + others).map { operation($0, mayDeleteMany: others.isEmpty, &dice) } + past
     }
     return .transaction(comparisons, branch(), dice.chance(50) ? branch() : [])
   }

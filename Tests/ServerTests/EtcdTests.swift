@@ -336,6 +336,35 @@ import Testing
     #expect(late.events == ["a=2", "a=3"] && early.events == ["!"])
   }
 
+  @Test func aBadRevisionCountsInTheBranchThatRuns() async throws {
+    let (etcd, key) = (try Gateway(), Gateway.base64("a"))
+    let first = try await etcd.put("a", "1")
+    _ = try await etcd.ask("kv/compaction", ["revision": try await etcd.put("b", "1")])
+    let put: [String: Any] = ["request_put": ["key": key]]
+    for (revision, message) in [(first, "compacted"), (1 << 40, "future revision")] {
+      let range: [String: Any] = ["request_range": ["key": key, "revision": revision]]
+      for operations in [[range], [put, range]] {
+        #expect(try await etcd.answer("/v3/kv/txn", ["success": operations]).body.contains(message))
+        _ = try await etcd.ask("kv/txn", ["failure": operations])
+      }
+    }
+    #expect(try await etcd.get("a") == ["a=1"])
+  }
+
+  @Test func aLockedKeyHoldsUpItsOwnLeaseAlone() async throws {
+    let etcd = try Gateway()
+    for id in ["1", "2", "3"] {
+      _ = try await etcd.ask("lease/grant", ["TTL": 100_000, "ID": id])
+      _ = try await etcd.put(id, "", lease: id)
+    }
+    let holder = try etcd.running.database.makeSession()
+    try holder.execute("BEGIN; SELECT FROM etcd.kv WHERE lease = 2 FOR SHARE")
+    #expect(try etcd.numbers("SELECT count(synod_release_lease('etcd/' || place, token)) FROM etcd.lease") == [3])
+    #expect(try await etcd.until { try await etcd.get("1", to: "4") == ["2="] })
+    try holder.execute("COMMIT")
+    #expect(try await etcd.until { try await etcd.get("2").isEmpty })
+  }
+
   @Test func leasesEndWithTheirKeys() async throws {
     let etcd = try Gateway()
     // On a busy machine a second may be over before the key is there, and two.
@@ -419,6 +448,29 @@ import Testing
     #expect(try etcd.numbers("SELECT count(*) FROM synod_leases WHERE name LIKE 'etcd/%'") == [1])
   }
 
+  @Test func onlyItsOwnRevisionEndsALeadership() async throws {
+    let (etcd, name) = (try Gateway(), Gateway.base64("job"))
+    _ = try await etcd.ask("lease/grant", ["TTL": 3600, "ID": 1])
+    let leader = try #require(
+      try await etcd.ask("election/campaign", ["name": name, "lease": 1])["leader"] as? [String: Any])
+    let other = leader.filter { $0.key != "rev" }
+    #expect(
+      try await etcd.answer("/v3/election/proclaim", ["leader": other, "value": name]).body.contains("not leader"))
+    _ = try await etcd.ask("election/resign", ["leader": other])
+    #expect(try await etcd.get("job/1") == ["job/1="])
+    _ = try await etcd.ask("election/resign", ["leader": leader])
+    #expect(try await etcd.get("job/1").isEmpty)
+  }
+
+  @Test func whatIsReadBeforeAChangeHasTheRevisionBefore() async throws {
+    let (etcd, key) = (try Gateway(), ["key": Gateway.base64("a")])
+    let told = try await etcd.ask(
+      "kv/txn", ["success": [["request_range": key], ["request_put": key], ["request_range": key]]])
+    let inner = try #require(told["responses"] as? [[String: [String: Any]]]).flatMap(\.values).map(Gateway.revision)
+    let revision = try Gateway.revision(told)
+    #expect(inner == [revision - 1, revision, revision])
+  }
+
   @Test func locksComeInTurn() async throws {
     let etcd = try Gateway()
     let name = Gateway.base64("job")
@@ -446,6 +498,7 @@ import Testing
     ("kv/put", ["value": "eA=="] as [String: any Sendable], 400, "key is not provided"),
     ("kv/put", ["key": "?"], 400, "key is not base64"),
     ("kv/put", ["key": "eA==", "lease": "5"], 404, "requested lease not found"),
+    ("kv/put", ["key": "eA==", "value": "eA==", "ignore_value": true], 400, "value is provided"),
     ("kv/range", ["key": "eA==", "revision": "99999999"], 400, "future revision"),
     ("kv/range", ["key": "eA==", "sort_order": "UPWARDS"], 400, "sort_order is one of NONE, ASCEND, DESCEND"),
     ("lease/grant", ["TTL": 0], 400, "from 1 second to 30 days"),

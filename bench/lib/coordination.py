@@ -27,6 +27,10 @@ def coordination(options):
         ("guard", "A put that another key guards, served", crowds, "a Txn that compares one key and writes another"),
         ("mutex", "A lock made of transactions, served", crowds,
          "a Txn that creates a key and reads the oldest of its prefix, then a DeleteRange; each client a prefix of its own"),
+        ("pair", "Compare and swap of two keys, served", crowds, "a Txn that compares and writes both, each client keys of its own"),
+        ("race", "Swaps that win a race for one key, served", crowds[-1:], "a Txn that swaps or else reads, until it succeeds"),
+        ("late", "Creation of a key that is there, served", crowds, "a Txn that creates or else reads, one key for all"),
+        ("missing", "Deletion of a key that is not there, served", crowds, "a DeleteRange, one key for all"),
     ]:
         for clients in counts:
             cases.append(Case(

@@ -12,6 +12,10 @@
 //   etcd_calls batch PORT CLIENTS SECONDS      put 8 keys of one's own in one transaction
 //   etcd_calls guard PORT CLIENTS SECONDS      put a key if another has the revision that one knows
 //   etcd_calls mutex PORT CLIENTS SECONDS      lock as clients in Go do, but without a lease: create a key, read the oldest beside it; delete
+//   etcd_calls late PORT CLIENTS SECONDS       try to create a key that is there, the same for all, and read it instead
+//   etcd_calls missing PORT CLIENTS SECONDS    delete a key that is not there
+//   etcd_calls race PORT CLIENTS SECONDS       swap one key for all or else read it, until the swap succeeds
+//   etcd_calls pair PORT CLIENTS SECONDS       write two keys of one's own if both have the revision that one knows
 //   etcd_calls watch PORT WATCHES SECONDS      so many watches of one key, which one client writes: events told
 //   etcd_calls grant PORT LEASES               grant so many leases, by 32 clients
 //   etcd_calls keep PORT LEASES SECONDS        the same, and then a sign of life for each in turn, by 32 clients
@@ -376,14 +380,61 @@ static size_t put_comparison(uint8_t *to, const char *key, uint64_t revision) {
   return put_bytes(to, 1, part, size + put_number(part + size, 6, revision));
 }
 
+static size_t put_swap(uint8_t *to, const char *key, uint64_t revision, int reads_on_failure) {
+  uint8_t part[128], operation[128];
+  size_t size = put_comparison(to, key, revision);
+  size += put_success(to + size, key, "value");
+  if (reads_on_failure) size += put_bytes(to + size, 3, operation, put_bytes(operation, 1, part, put_text(part, 1, key)));
+  return size;
+}
+
 static void swap_key(struct participant *p, int reads_on_failure) {
-  uint8_t part[128], operation[128], message[256];
-  size_t all = put_comparison(message, p->name, p->revision);
-  all += put_success(message + all, p->name, "value");
-  if (reads_on_failure) all += put_bytes(message + all, 3, operation, put_bytes(operation, 1, part, put_text(part, 1, p->name)));
-  transact(&p->line, message, all, 1);
+  uint8_t message[256];
+  transact(&p->line, message, put_swap(message, p->name, p->revision, reads_on_failure), 1);
   p->revision = revision(&p->line);
 }
+
+/// Whether it has succeeded; either way the key's revision is known afterwards.
+static int try_swap(struct participant *p, uint64_t expected) {
+  uint8_t message[256];
+  uint64_t size = ask(&p->line, "/etcdserverpb.KV/Txn", message, put_swap(message, p->name, expected, 1));
+  const uint8_t *at = p->line.message + 5;
+  p->revision = revision(&p->line);
+  if (find(at, size, 2, NULL, NULL)) return 1;
+  // responses, response_range, kvs, mod_revision
+  if (!find(at, size, 3, &size, &at) || !find(at, size, 1, &size, &at) || !find(at, size, 2, &size, &at)
+      || !find(at, size, 3, &p->revision, NULL) || p->revision == expected) die("swap", "it has failed without a reason");
+  return 0;
+}
+
+static void *open_racer(struct client *c) {
+  struct participant *p = participate(c);
+  strcpy(p->name, "bench/raced");
+  return create_key(p);
+}
+
+static void late(struct client *c) {
+  if (try_swap(c->state, 0)) die("late", "the key was created twice");
+}
+
+static void race(struct client *c) {
+  for (struct participant *p = c->state; !try_swap(p, p->revision);) continue;
+}
+
+static void pair(struct client *c) {
+  struct participant *p = c->state;
+  uint8_t message[384];
+  size_t size = 0;
+  for (int i = 0; i < 2; i++) {
+    char key[64];
+    snprintf(key, sizeof key, "%s-%d", p->name, i);
+    size += p->revision ? put_swap(message + size, key, p->revision, 0) : put_success(message + size, key, "value");
+  }
+  transact(&p->line, message, size, 2);
+  p->revision = revision(&p->line);
+}
+
+static void *open_participant(struct client *c) { return participate(c); }
 
 static void swap(struct client *c) { swap_key(c->state, 0); }
 
@@ -436,18 +487,21 @@ static void tell_previous(struct client *c) {
 
 static void *open_line(struct client *c) { return &participate(c)->line; }
 
-static void delete(struct line *l, const char *key) {
+static void delete(struct line *l, const char *key, uint64_t count) {
   uint8_t message[128];
   uint64_t deleted = 0;
   size_t size = ask(l, "/etcdserverpb.KV/DeleteRange", message, put_text(message, 1, key));
-  if (!find(l->message + 5, size, 2, &deleted, NULL) || deleted != 1) die("delete", "a wrong number of keys was deleted");
+  find(l->message + 5, size, 2, &deleted, NULL);
+  if (deleted != count) die("delete", "a wrong number of keys was deleted");
 }
+
+static void missing(struct client *c) { delete(c->state, "bench/missing", 0); }
 
 static void cycle(struct client *c) {
   char key[64];
   snprintf(key, sizeof key, "bench/cycle/%d/%llu", c->index, (unsigned long long)now_ns());
   put(c->state, key, "value");
-  delete(c->state, key);
+  delete(c->state, key, 1);
 }
 
 static void mutex(struct client *c) {
@@ -462,7 +516,7 @@ static void mutex(struct client *c) {
   all += put_success(message + all, key, "");
   all += put_bytes(message + all, 2, operation, put_bytes(operation, 1, oldest, size));
   transact(c->state, message, all, 2);
-  delete(c->state, key);
+  delete(c->state, key, 1);
 }
 
 enum { batch_size = 8, key_count = 1000, list_size = 100, page_size = 10, value_size = 256 };
@@ -569,7 +623,7 @@ static struct client *granted;
 static void *take_keeper(struct client *c) { return granted[c->index].state; }
 
 int main(int count, char **arguments) {
-  if (count < 4) die("etcd_calls", "lock|queue|swap|event|previous|get|list|page|cycle|batch|guard|mutex|watch|grant|keep PORT COUNT [SECONDS]");
+  if (count < 4) die("etcd_calls", "KIND PORT COUNT [SECONDS]; the kinds are at the top of etcd_calls.c");
   const char *what = arguments[1];
   int amount = atoi(arguments[3]);
   double seconds = count > 4 ? atof(arguments[4]) : 1;
@@ -586,6 +640,10 @@ int main(int count, char **arguments) {
   else if (!strcmp(what, "batch")) run_clients(amount, seconds, open_line, batch);
   else if (!strcmp(what, "guard")) run_clients(amount, seconds, open_swapper, guard);
   else if (!strcmp(what, "mutex")) run_clients(amount, seconds, open_line, mutex);
+  else if (!strcmp(what, "late")) run_clients(amount, seconds, open_racer, late);
+  else if (!strcmp(what, "missing")) run_clients(amount, seconds, open_line, missing);
+  else if (!strcmp(what, "race")) run_clients(amount, seconds, open_racer, race);
+  else if (!strcmp(what, "pair")) run_clients(amount, seconds, open_participant, pair);
   else if (!strcmp(what, "watch")) watch(amount, seconds);
   else {
     lease_count = amount < keeper_count ? keeper_count : amount;

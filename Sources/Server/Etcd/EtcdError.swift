@@ -37,7 +37,7 @@ package struct EtcdError: Error {
     case "28000", "28P01": self.init(code: 16, message: "etcdserver: authentication failed: \(report.message)")
     case "42501": self.init(code: 7, message: "etcdserver: permission denied: \(report.message)")
     case "22023", "22003", "54000": self = .invalid(report.message)
-    case let state where state.hasPrefix("08") || state.hasPrefix("57") || state.hasPrefix("53"):
+    case let state where ["08", "57", "53", "25P03"].contains(where: state.hasPrefix):
       self.init(code: 14, message: "etcdserver: \(report.message)")
     default: self.init(code: 2, message: "etcdserver: \(report.message) (\(report.sqlState))")
     }

@@ -4,6 +4,8 @@ struct EtcdFootprint {
   private static let greatestRangeCount = 8
 
   private var all: [(range: EtcdRange, isWritten: Bool)] = []
+  /// Those that ask for an earlier revision, which takes no lock.
+  private(set) var pastRanges: [EtcdMessage] = []
 
   var writes: Bool { all.contains(where: \.isWritten) }
 
@@ -34,6 +36,8 @@ struct EtcdFootprint {
       }
     } else if message.type === EtcdMessageType.putRequest {
       all.append((EtcdRange(key: message.bytes("key")), true))
+    } else if message.type === EtcdMessageType.rangeRequest, message.integer("revision") > 0 {
+      pastRanges.append(message)
     } else if let range = try? EtcdRange(message) {
       all.append((range, message.type === EtcdMessageType.deleteRequest))
     }

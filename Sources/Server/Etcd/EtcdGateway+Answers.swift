@@ -43,20 +43,40 @@ extension EtcdGateway {
 
   /// A Put, a DeleteRange or a Txn.
   private func write(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Told {
+    guard let key = asked.racedKey else { return try await attempt(asked, login, parts) }
+    let isFirst = await races.enter(key)
+    defer { if isFirst { races.end(key) } }
+    if !isFirst {
+      try Task.checkCancellation()
+      if let told = try await glance(asked, login, parts) { return told }
+    }
+    return try await attempt(asked, login, parts)
+  }
+
+  private func glance(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Told? {
+    guard let subject = EtcdGlance.subject(of: asked) else { return nil }
+    return try await ask(login, parts, isRepeatable: true) { try await EtcdGlance(at: subject, $0).answer(to: asked) }
+  }
+
+  private func attempt(_ asked: EtcdMessage, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Told {
     if let shortcut = EtcdShortcut.of(asked) {
       let revision = try await ask(login, parts, isRepeatable: false) { session in
         var keys = EtcdKeys(session)
         return try await parts.hub.echo(keys.transaction) { try await keys.take(shortcut) }
       }
       if let revision { return (shortcut.answer(to: asked, at: revision), revision) }
+      if let told = try await glance(asked, login, parts) { return told }
     }
     let footprint = EtcdFootprint(asked)
+    if !footprint.writes, let told = try await glance(asked, login, parts) { return told }
     let subject = footprint.writes ? footprint.firstRange : nil
     if let subject { await turns.begin(subject, places: 2) }
     defer { if let subject { turns.end(subject) } }
     if subject != nil { try Task.checkCancellation() }
     return try await ask(login, parts, isRepeatable: !footprint.writes) { session in
+      let past = try await EtcdPast(footprint.pastRanges, session)
       let done = try await session.transaction(footprint) { keys in
+        keys.past = past
         if asked.type === EtcdMessageType.transactionRequest { return try await keys.transact(asked) }
         return try await keys.operate(asked.type === EtcdMessageType.putRequest ? "put" : "delete", asked)
       }
@@ -77,7 +97,7 @@ extension EtcdGateway {
   }
 
   private static func range(_ asked: EtcdMessage, _ session: EtcdSession) async throws -> Told {
-    let (answer, revision) = try await EtcdKeys(session).range(asked)
+    let (answer, revision, _) = try await EtcdKeys(session).range(asked)
     return (answer(revision), revision)
   }
 

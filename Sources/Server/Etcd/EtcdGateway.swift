@@ -39,6 +39,7 @@ package final class EtcdGateway: HTTPService {
   private let sessions = EtcdSessions()
   /// Of transactions that lock the same range: each that waited in the database would take a session and a thread.
   let turns = EtcdTurns()
+  let races = EtcdRaces()
   let grants = EtcdBatches<EtcdLeaseWish, Int64?>()
   let renewals = EtcdBatches<Int64, (left: Int64, revision: Int64)>()
   let hasSchema = Atomic(false)
@@ -174,7 +175,7 @@ package final class EtcdGateway: HTTPService {
   /// How long a request goes on where leadership moves under it: as long as clients wait for an answer.
   private static let patienceNanoseconds: UInt64 = 7_000_000_000
   /// Nothing was done: others came between, or the leadership or the session ended before.
-  private static let undone: Set<String> = ["23505", "40001", "40P01", "42P06", "42P07", "57P01"]
+  private static let undone: Set<String> = ["23505", "25P03", "40001", "40P01", "42P06", "42P07", "57P01"]
 
   /// Runs `body` in a session that reads and writes at the leader; again where it was cut off by a change of leader, and that is
   /// known to have undone it. Errors of etcd's leave the session as it was.

@@ -105,6 +105,7 @@ struct EtcdKeys {
   private(set) lazy var transaction = EtcdKeys.transactionNumber()
   /// Numbers the changes of a transaction.
   private(set) var changes: Int64 = 0
+  var past = EtcdPast()
 
   init(_ session: EtcdSession) { self.session = session }
 

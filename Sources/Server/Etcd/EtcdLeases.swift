@@ -186,8 +186,19 @@ extension EtcdSession {
 
   func end(leases ended: EtcdRows) async throws {
     for start in stride(from: 0, to: ended.rows.count, by: Self.batchSize) {
+      var rows = Array(ended.rows.dropFirst(start).prefix(Self.batchSize))
+      while !rows.isEmpty, let held = try await end(rows, of: ended) { rows.remove(at: held) }
+    }
+  }
+
+  /// Ends all, or none and returns which of them has a key that somebody keeps locked: the others are not to wait for it.
+  private func end(_ rows: [Int], of ended: EtcdRows) async throws -> Int? {
+    var reached = 0
+    do {
       _ = try await transaction { keys in
-        for row in start..<min(start + Self.batchSize, ended.rows.count) {
+        try await run("SET LOCAL lock_timeout = 1000")
+        for (index, row) in rows.enumerated() {
+          reached = index
           guard let id = ended.integer(row, 0), let place = ended.integer(row, 1) else { continue }
           let taken = try await run(
             "SELECT synod_claim_lease('etcd/' || $1::text, '1 second', 'sweeper')", [.integer(place)])
@@ -198,7 +209,8 @@ extension EtcdSession {
         }
         return { _ in [] }
       }
-    }
+      return nil
+    } catch let report as WireReport where report.sqlState == "55P03" { return reached }
   }
 
   /// Forgets the events of which nobody can ask any more: those whose notifications are gone.

@@ -20,9 +20,7 @@ extension EtcdKeys {
   mutating func operate(_ name: String, _ request: EtcdMessage) async throws -> EtcdAnswer {
     switch name {
     case "range":
-      guard request.integer("revision") <= 0 else {
-        throw EtcdError.invalid("a transaction reads its own moment: ask for an earlier revision outside of it")
-      }
+      if let answer = try past.answer(to: request) { return answer }
       return try await range(request).answer
     case "put": return try await put(request)
     default: return try await deleteRange(request)
@@ -30,7 +28,7 @@ extension EtcdKeys {
   }
 
   /// A request_range with all that can be asked of it.
-  func range(_ request: EtcdMessage) async throws -> (answer: EtcdAnswer, revision: Int64) {
+  func range(_ request: EtcdMessage) async throws -> (answer: EtcdAnswer, revision: Int64, sizeBytes: Int) {
     var reading = EtcdReading(try EtcdRange(request))
     let (limit, revision) = (min(request.integer("limit"), 1 << 40), request.integer("revision"))
     let column = Self.orders[request.choice("sort_target")] ?? "key"
@@ -46,7 +44,7 @@ extension EtcdKeys {
     guard
       let rows = revision > 0 ? try await rows(reading, at: revision) : try await session.run([reading.statement])[0]
     else {
-      return ({ _ in [] }, newest ?? 0)
+      return ({ _ in [] }, newest ?? 0, 0)
     }
     let (pairs, read) = Self.found(rows)
     let hasMore = limit > 0 && pairs.count > limit
@@ -58,7 +56,7 @@ extension EtcdKeys {
         [
           ("kvs", .list(found.map { $0.told(at: committed) })), ("more", .bool(hasMore)), ("count", .integer(total)),
         ]
-      }, newest ?? read
+      }, newest ?? read, rows.sizeBytes
     )
   }
 
@@ -167,8 +165,7 @@ extension EtcdKeys {
   /// Of its comparisons, then those of the transactions within: all are made before anything is written.
   private func outcomes(of request: EtcdMessage, depth: Int) async throws -> [Bool] {
     guard depth <= 8 else { throw EtcdError.invalid("transactions are nested too deep") }
-    var all = [true]
-    for comparison in request.messages("compare") where all[0] { all[0] = try await holds(comparison) }
+    var all = [try await hold(request.messages("compare"))]
     for operation in request.messages(all[0] ? "success" : "failure").prefix(Self.greatestOperationCount) {
       guard let inner = operation.message("request_txn"),
         !["request_range", "request_put", "request_delete_range"].contains(where: operation.has)
@@ -194,34 +191,15 @@ extension EtcdKeys {
     return EtcdMessage(.operationResponse, [(part.name, .message(response))])
   }
 
-  private func holds(_ comparison: EtcdMessage) async throws -> Bool {
-    let range = try EtcdRange(comparison)
-    let (result, target) = (comparison.choice("result"), comparison.choice("target"))
-    var pairs = try await read(range).pairs
-    if pairs.isEmpty {
-      // Of a key that is not there all numbers are 0, and no value is equal to anything.
-      if target == "VALUE" { return false }
-      pairs = [EtcdPair(key: range.first, value: [], created: 0, modified: 0, version: 0, lease: 0)]
+  private func hold(_ comparisons: [EtcdMessage]) async throws -> Bool {
+    if comparisons.count > 1, case let keys = comparisons.compactMap(\.onlyKey), keys.count == comparisons.count {
+      let glance = try await EtcdGlance(at: .init(keys: keys), session)
+      return zip(comparisons, keys).allSatisfy { $0.holds(of: glance[$1]) }
     }
-    func isSo<T: Comparable>(_ own: T, _ wanted: T) -> Bool {
-      switch result {
-      case "EQUAL": own == wanted
-      case "GREATER": own > wanted
-      case "LESS": own < wanted
-      default: own != wanted
-      }
+    for comparison in comparisons {
+      guard comparison.holds(of: try await read(try EtcdRange(comparison)).pairs) else { return false }
     }
-    let (value, number) = (comparison.bytes("value"), comparison.comparedNumber)
-    return pairs.allSatisfy { pair in
-      switch target {
-      case "VERSION": isSo(pair.version, number)
-      case "CREATE": isSo(pair.created, number)
-      case "MOD": isSo(pair.modified, number)
-      case "LEASE": isSo(pair.lease, number)
-      default:
-        isSo(pair.value == value ? 0 : pair.value.lexicographicallyPrecedes(value) ? -1 : 1, 0)
-      }
-    }
+    return true
   }
 }
 
@@ -250,7 +228,7 @@ extension EtcdSession {
         return (answer, max(done[1].version ?? 0, done[0].integer(0, 0) ?? 0))
       } catch {
         // A refusal may rest on a commit whose locks were given back before it was durable. An advisory lock waits for that.
-        if error is EtcdError {
+        if error is EtcdError, hasBegun {
           try await run("SELECT pg_try_advisory_xact_lock_shared('etcd.kv'::regclass::oid::int, 0)")
         }
         try await rollBack()

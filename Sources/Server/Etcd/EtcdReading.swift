@@ -9,6 +9,7 @@ struct EtcdReading {
   var hasValues = true
   /// Whether all keys of the range are counted.
   var isCounted = false
+  var tellsCompaction = false
   private let range: String
   private var filter = ""
   private var parameters: [EtcdValue]
@@ -29,11 +30,12 @@ struct EtcdReading {
     parameters += values
   }
 
-  /// Its first row has no key, but the version and the count.
+  /// Its first row has no key, but the version, the count and the revision of the last Compact.
   var statement: EtcdStatement {
     EtcdStatement(
       """
-      SELECT synod_snapshot_version(), NULL, NULL, \(isCounted ? "(SELECT count(*) FROM etcd.kv WHERE \(range))" : "NULL"), NULL, NULL, NULL
+      SELECT synod_snapshot_version(), NULL, NULL, \(isCounted ? "(SELECT count(*) FROM etcd.kv WHERE \(range))" : "NULL"),
+        \(tellsCompaction ? "(SELECT revision FROM etcd.compaction WHERE id = 1)" : "NULL"), NULL, NULL
       UNION ALL (
         SELECT NULL::bigint, key, \(hasValues ? "value" : "''::bytea"), created, synod_version, version, lease
         FROM etcd.kv WHERE \(range)\(filter) ORDER BY \(order)\(limit.map { " LIMIT \($0)" } ?? ""))

@@ -75,6 +75,10 @@ final class EtcdSession: Sendable {
     if (try? server.services.sql.role(named: role))?.settings["role"] != nil {
       options.parameters.append(.init("role", "none"))
     }
+    // This node may stand still, or be cut off, while it holds locks at the leader.
+    if server.services.cluster != nil {
+      options.parameters.append(.init("idle_in_transaction_session_timeout", "5000"))
+    }
     if reads == .thisNode, server.services.cluster?.keepsState == true {
       options.parameters.append(.init("synod.read_consistency", "stale"))
     }
@@ -107,6 +111,9 @@ final class EtcdSession: Sendable {
 
   /// Begins a transaction with the next statement: these run before it.
   func begin(_ statements: [EtcdStatement]) { client.beginning.withLock { $0 = statements } }
+
+  /// Whether a statement has followed `begin`.
+  var hasBegun: Bool { client.beginning.withLock { $0.isEmpty } }
 
   /// Ends the open transaction, if there is one, and undoes it.
   func rollBack() async throws(WireReport) {

@@ -14,10 +14,14 @@ final class RunningServer: @unchecked Sendable {
   private let path: String
   var certificate: String { path + "/cert.pem" }
 
-  init(loops: Int = 2, tls: Bool = false, _ change: (inout ServingOptions) -> Void = { _ in }) throws {
+  init(
+    loops: Int = 2, tls: Bool = false, history: Duration = .zero, _ change: (inout ServingOptions) -> Void = { _ in }
+  ) throws {
     path = NSTemporaryDirectory() + "/synod-served-\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-    database = try Database.open(at: path + "/db")
+    var kept = DatabaseOptions()
+    kept.history = history
+    database = try Database.open(at: path + "/db", kept)
     var options = Server.Options(listen: [try SocketAddress(literal: "127.0.0.1", port: 0)], loops: loops)
     if tls, let openssl = Program.find("openssl") {
       let made = try Program.run(
