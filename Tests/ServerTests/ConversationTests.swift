@@ -415,6 +415,19 @@ import Wire
     #expect(server.services.registry.count == 1)
   }
 
+  @Test(arguments: [
+    ("idle_in_transaction_session_timeout", "BEGIN", "COMMIT"), ("idle_session_timeout", "SELECT", "BEGIN"),
+  ])
+  func aTimerDoesNotEndWhoIsHeardFrom(_ setting: String, _ first: String, _ second: String) throws {
+    let client = try TestServer().client()
+    _ = try client.query("SET \(setting) = 1; \(first)")
+    // The timer looks until the time has passed, beside the turn that has the next statement.
+    while let timer = client.stream.timers.popLast() { timer() }
+    #expect(try client.query(second).first == "done \(second)")
+    client.stream.settle { true }
+    #expect(!client.stream.isClosed)
+  }
+
   @Test func idleLimits() throws {
     let server = try TestServer()
     let client = try server.client()

@@ -404,7 +404,7 @@ import Testing
     #expect(try await run("get", "held").isEmpty)
     #expect(try await run("lock", "job", "echo", "locked") == "locked\n")
     #expect(try await run("member", "list").contains(", started, synod, "))
-    #expect(try await run("endpoint", "status").hasPrefix("127.0.0.1:\(etcd.http.port), 1, 3.5.0, "))
+    #expect(try await run("endpoint", "status").hasPrefix("127.0.0.1:\(etcd.http.port), 1, 3.5.13, "))
     #expect(try await run("endpoint", "health").contains("is healthy"))
     #expect(try await run("user", "add", "ann:secret").contains("roles and their rights are SQL's"))
   }

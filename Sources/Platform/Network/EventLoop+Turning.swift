@@ -84,14 +84,16 @@ extension EventLoop {
   private func spin() -> Int32 {
     guard solo.maySpin(), group.count > 1, !group.isSpinning.exchange(true, ordering: .acquiring) else { return 0 }
     defer { group.isSpinning.store(false, ordering: .releasing) }
-    let end = synod_boot_nanoseconds() &+ LoopSolo.spinNanoseconds
-    var count: Int32 = 0
+    let start = synod_boot_nanoseconds()
+    var (count, spent): (Int32, UInt64) = (0, 0)
     repeat {
       count = unsafe synod_poll_wait(poller, events, Int32(Self.eventCapacity), 0)
+      if count != 0 { break }
       // Whoever is to send it may have been woken on this very processor.
-      if count == 0 { sched_yield() }
-    } while count == 0 && synod_boot_nanoseconds() < end
-    solo.hasSpun(found: count > 0)
+      sched_yield()
+      spent = synod_boot_nanoseconds() &- start
+    } while spent < LoopSolo.spinNanoseconds
+    solo.hasSpun(found: count > 0, nanoseconds: spent)
     return count
   }
 
@@ -103,13 +105,13 @@ extension EventLoop {
       loop.group.count > 1, thread.waits.maySpin(), !loop.group.isSpinning.exchange(true, ordering: .acquiring)
     else { return false }
     defer { loop.group.isSpinning.store(false, ordering: .releasing) }
-    let end = synod_boot_nanoseconds() &+ limit
-    var isFound = isDone()
-    while !isFound, synod_boot_nanoseconds() < end {
+    let start = synod_boot_nanoseconds()
+    var (isFound, spent): (Bool, UInt64) = (isDone(), 0)
+    while !isFound, spent < limit {
       sched_yield()
-      isFound = isDone()
+      (isFound, spent) = (isDone(), synod_boot_nanoseconds() &- start)
     }
-    thread.waits.hasSpun(found: isFound)
+    thread.waits.hasSpun(found: isFound, nanoseconds: spent)
     return isFound
   }
 

@@ -7,7 +7,9 @@
 /// 1. when its last `turns` turns were one source's: others would have events of their own meanwhile;
 /// 2. for at most `spinNanoseconds`, and while no other loop of its group does;
 /// 3. as long as that finds something at least every third time; otherwise only every `pause`th time, to see whether it
-///    does again. A client that thinks between its requests costs nothing more then.
+///    does again. A client that thinks between its requests costs nothing more then;
+/// 4. not for a while after it has lost its processor meanwhile. Where others want that, who yields waits for a time slice, and
+///    who sleeps is woken at once.
 ///
 /// Adaptive spinning of locks, and the halt polling of hypervisors, decide in the same way.
 package struct LoopSolo {
@@ -39,11 +41,18 @@ package struct LoopSolo {
   /// Whether to spin now; called each time that the loop would sleep.
   package mutating func maySpin() -> Bool { isAlone && credit.maySpin() }
 
-  package mutating func hasSpun(found: Bool) { credit.hasSpun(found: found) }
+  package mutating func hasSpun(found: Bool, nanoseconds: UInt64 = 0) {
+    credit.hasSpun(found: found, nanoseconds: nanoseconds)
+  }
 }
 
-/// Rule 3 of `LoopSolo`.
+/// Rules 3 and 4 of `LoopSolo`.
 struct SpinCredit {
+  /// A spin that takes so long has lost its processor. A time slice is among these.
+  private static var lostNanoseconds: ClosedRange<UInt64> { 500_000...8_000_000 }
+  /// What each wait after it pays of the loss.
+  private static var shareNanoseconds: UInt64 { 4000 }
+
   private var credit = 1
   private var skipped = 0
 
@@ -55,7 +64,10 @@ struct SpinCredit {
     return true
   }
 
-  mutating func hasSpun(found: Bool) {
+  mutating func hasSpun(found: Bool, nanoseconds: UInt64) {
+    guard nanoseconds < Self.lostNanoseconds.lowerBound else {
+      return (credit, skipped) = (0, -Int(min(nanoseconds, Self.lostNanoseconds.upperBound) / Self.shareNanoseconds))
+    }
     credit = found ? min(credit + 2, LoopSolo.mostCredit) : max(credit - 1, 0)
   }
 }

@@ -63,7 +63,7 @@ extension Connection {
       hasNotedAbsence = true
       clientHungUp()
     }
-    if let limit = sql?.timeouts.statement, limit > 0 { setLimit(.statement, milliseconds: Int(limit)) }
+    renewStatementLimit()
   }
 
   /// A statement is over, or its commit is under way.

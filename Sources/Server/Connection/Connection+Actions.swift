@@ -64,13 +64,14 @@ extension Connection {
     }
   }
 
-  /// Whether the client is in the middle of what ends with Sync.
+  /// That the client is there, and whether it is in the middle of what ends with Sync.
   private func note(_ action: ServerSession.Action) {
     switch action {
     case .parse, .bind, .describe, .execute, .close: isMidSequence = true
     case .query, .functionCall, .sync: isMidSequence = false
-    default: break
+    default: return
     }
+    limit.endSilence()
   }
 
   /// The session; there is one once the client was let in.

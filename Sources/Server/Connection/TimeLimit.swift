@@ -14,6 +14,8 @@ final class TimeLimit: Sendable {
   enum Kind: UInt8, Sendable {
     case authentication = 1
     case statement, idleInTransaction, idle
+
+    var isOfSilence: Bool { self == .idleInTransaction || self == .idle }
   }
 
   /// Boot nanoseconds with the kind in the lowest three bits; 0 is none.
@@ -39,6 +41,12 @@ final class TimeLimit: Sendable {
 
   var isSet: Bool { deadline.load(ordering: .relaxed) != 0 }
 
+  /// The client is heard from.
+  func endSilence() {
+    guard Kind(rawValue: UInt8(deadline.load(ordering: .relaxed) & 7))?.isOfSilence == true else { return }
+    deadline.store(0, ordering: .releasing)
+  }
+
   /// What the timer finds: the limit that has passed, or when to look again.
   func look() -> (passed: Kind?, againNanoseconds: UInt64?) {
     let word = deadline.load(ordering: .acquiring)
@@ -53,7 +61,6 @@ final class TimeLimit: Sendable {
       return (nil, due - now)
     }
     armed.store(0, ordering: .releasing)
-    deadline.store(0, ordering: .releasing)
     return (Kind(rawValue: UInt8(word & 7)), nil)
   }
 }
@@ -77,10 +84,12 @@ extension Connection {
     stream.schedule(afterNanoseconds: nanoseconds) { [limit] in limit.owner.withLock { $0 }?.lookAtLimit() }
   }
 
-  private func lookAtLimit() {
+  private func lookAtLimit(isInTurn: Bool = false) {
     let (passed, again) = limit.look()
     if let again { arm(again) }
     guard let passed else { return }
+    // A timer runs beside the connection's turn, in which a COMMIT may just be read.
+    if passed.isOfSilence, !isInTurn { return stream.execute { self.lookAtLimit(isInTurn: true) } }
     switch passed {
     case .statement:
       interrupt(.timeout)

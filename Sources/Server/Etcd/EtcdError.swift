@@ -7,6 +7,7 @@ package struct EtcdError: Error {
 
   static func invalid(_ message: String) -> EtcdError { EtcdError(code: 3, message: "etcdserver: \(message)") }
   static func unimplemented(_ message: String) -> EtcdError { EtcdError(code: 12, message: "etcdserver: \(message)") }
+  static let tooManyOperations = invalid("too many operations in txn request")
   static let compacted = EtcdError(code: 11, message: "etcdserver: mvcc: required revision has been compacted")
   static let futureRevision = EtcdError(
     code: 11, message: "etcdserver: mvcc: required revision is a future revision")

@@ -15,6 +15,7 @@ extension EtcdGateway: GRPCService {
       var request = call.request
       if let token = request.fields["token"] { request.fields["authorization"] = token }
       let method = try EtcdMethod.named(request.path)
+      await awaitStart()
       let (login, parts) = try admit(request, to: method)
       // What clients add that would rather hear of another node than wait.
       if request.fields["hasleader"] == "true", !parts.node.hearsLeader {

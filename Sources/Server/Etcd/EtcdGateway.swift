@@ -48,6 +48,9 @@ package final class EtcdGateway: HTTPService {
   /// The role whose sessions see to watches and leases.
   private static let local = ConsoleLogins.Login(user: "synod", guest: PeerAddress(host: "127.0.0.1", port: 0))
   private let version: String
+  /// What clients decide by. From this one on Kubernetes trusts the progress of watches, and answers lists from its cache.
+  static let apiVersion = "3.5.13"
+  private let hasStarted = Atomic(false)
   /// Where the gateway's tasks run: with the sessions that they wait for, and never on Swift's own threads, which a program that
   /// embeds the server may keep busy.
   var executor: any TaskExecutor { parts.withLock { $0?.server }?.nearLoop ?? Workers.shared }
@@ -68,6 +71,7 @@ package final class EtcdGateway: HTTPService {
     }
     let sweeper = Task(executorPreference: executor) { await self.sweep(server, node) }
     parts.withLock { $0 = Parts(server: server, node: node, hub: hub, sweeper: sweeper) }
+    hasStarted.store(true, ordering: .releasing)
   }
 
   package func stop() {
@@ -217,6 +221,14 @@ package final class EtcdGateway: HTTPService {
   /// Whether there is a database.
   var isReady: Bool { parts.withLock { $0 != nil } }
 
+  /// The port is open a moment before the database, and etcd's clients do not try a write again.
+  func awaitStart() async {
+    for _ in 0..<200 {
+      if hasStarted.load(ordering: .acquiring) { return }
+      try? await Task.sleep(for: .milliseconds(10))
+    }
+  }
+
   // MARK: Who asks
 
   /// Lets a request in, or a call with the fields of one.
@@ -284,10 +296,11 @@ package final class EtcdGateway: HTTPService {
   ) -> (@Sendable () -> Void)? {
     switch request.path {
     case "/version":
-      // What clients decide by: the API's version, not this program's.
       done(
         HTTPAnswer(
-          json: .object([("etcdserver", .text("3.5.0")), ("etcdcluster", .text("3.5.0")), ("synod", .text(version))])))
+          json: .object([
+            ("etcdserver", .text(Self.apiVersion)), ("etcdcluster", .text("3.5.0")), ("synod", .text(version)),
+          ])))
       return nil
     case "/health":
       done(HTTPAnswer(json: .object([("health", .text(isReady ? "true" : "false"))])))
@@ -302,6 +315,7 @@ package final class EtcdGateway: HTTPService {
     do {
       guard request.method == "POST" else { throw EtcdError.unimplemented("this takes a POST") }
       let method = try EtcdMethod.at(request.path.dropFirst("/v3/".count))
+      await awaitStart()
       let (login, parts) = try admit(request, to: method)
       if ["watch", "election/observe"].contains(method.path) { return try stream(method, request, login, parts) }
       let asked = try EtcdMessage(method.request, json: request.body)

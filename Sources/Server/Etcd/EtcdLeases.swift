@@ -185,18 +185,22 @@ extension EtcdSession {
   }
 
   func end(leases ended: EtcdRows) async throws {
+    var isPatient = true
     for start in stride(from: 0, to: ended.rows.count, by: Self.batchSize) {
       var rows = Array(ended.rows.dropFirst(start).prefix(Self.batchSize))
-      while !rows.isEmpty, let held = try await end(rows, of: ended) { rows.remove(at: held) }
+      while !rows.isEmpty, let held = try await end(rows, of: ended, isPatient: isPatient) {
+        rows.remove(at: held)
+        isPatient = false
+      }
     }
   }
 
   /// Ends all, or none and returns which of them has a key that somebody keeps locked: the others are not to wait for it.
-  private func end(_ rows: [Int], of ended: EtcdRows) async throws -> Int? {
+  private func end(_ rows: [Int], of ended: EtcdRows, isPatient: Bool) async throws -> Int? {
     var reached = 0
     do {
       _ = try await transaction { keys in
-        try await run("SET LOCAL lock_timeout = 1000")
+        try await run("SET LOCAL lock_timeout = \(isPatient ? 1000 : 50)")
         for (index, row) in rows.enumerated() {
           reached = index
           guard let id = ended.integer(row, 0), let place = ended.integer(row, 1) else { continue }

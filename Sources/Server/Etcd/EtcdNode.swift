@@ -109,7 +109,7 @@ final class EtcdNode: Sendable {
     let isLearner = cluster?.clusterMembers().first { $0.isSelf }?.role == "learner"
     func number(_ value: UInt64?) -> EtcdMessage.Value { .integer(value.map { Int64(clamping: $0) } ?? revision) }
     return [
-      ("version", .text("3.5.0")), ("dbSize", .integer(sizeBytes)), ("dbSizeInUse", .integer(sizeBytes)),
+      ("version", .text(EtcdGateway.apiVersion)), ("dbSize", .integer(sizeBytes)), ("dbSizeInUse", .integer(sizeBytes)),
       ("leader", .integer(standing.map { Int64(bitPattern: $0.leader ?? 0) } ?? id)),
       ("raftTerm", .integer(term.load(ordering: .relaxed))), ("raftIndex", number(standing?.last)),
       ("raftAppliedIndex", number(standing?.applied)), ("isLearner", .bool(isLearner)),

@@ -130,9 +130,7 @@ extension EtcdKeys {
   private mutating func run(_ operations: [EtcdMessage], _ outcomes: inout ArraySlice<Bool>) async throws -> (
     parts: [Part], earlyCount: Int
   ) {
-    guard operations.count <= Self.greatestOperationCount else {
-      throw EtcdError.invalid("too many operations in txn request")
-    }
+    guard operations.count <= Self.greatestOperationCount else { throw EtcdError.tooManyOperations }
     let written = operations.compactMap { $0.message("request_put")?.bytes("key") }
     guard Set(written).count == written.count else { throw EtcdError.invalid("duplicate key given in txn request") }
     var (answers, earlyCount): ([Part], Int) = ([], 0)

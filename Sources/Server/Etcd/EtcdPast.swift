@@ -12,6 +12,7 @@ struct EtcdPast {
   init() {}
 
   init(_ ranges: [EtcdMessage], _ session: EtcdSession) async throws {
+    guard ranges.count <= 2 * EtcdKeys.greatestOperationCount else { throw EtcdError.tooManyOperations }
     var sizeBytes = 0
     for range in ranges {
       do {

@@ -140,6 +140,9 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
   /// Of the statement that runs.
   private var rows = EtcdRows()
   private var failure: WireReport?
+  private var isInTransaction = false
+  /// The statement that runs has succeeded, and its transaction may have ended with it.
+  private var mayHaveCommitted = false
   /// Why nothing can be asked any more.
   private var end: WireReport?
   let hasEnded = Atomic(false)
@@ -218,7 +221,10 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
     isOver = true
     end = end ?? report
     hasEnded.store(true, ordering: .releasing)
-    answer(.failure(failure ?? report))
+    var cause = failure ?? report
+    // A session may be ended between a commit and its last word: the request is not to be run again.
+    if mayHaveCommitted, cause.severity.endsConnection { cause.sqlState = "08007" }
+    answer(.failure(cause))
     heard?()
   }
 
@@ -226,8 +232,10 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
     switch event {
     case .ready(let status):
       sizeBytes = status == .idle ? 0 : sizeBytes + rows.sizeBytes
+      (isInTransaction, mayHaveCommitted) = (status != .idle, false)
       settle()
       send()
+    case .complete: mayHaveCommitted = isInTransaction ? statement?.text == "COMMIT" : results.count >= beginningCount
     case .row(let values):
       // What the hub hears goes out in several.
       guard sizeBytes + rows.sizeBytes > Self.greatestSizeBytes, heard == nil else {
@@ -243,7 +251,7 @@ private final class EtcdClient: InnerClient, @unchecked Sendable {  // As its su
       }
     case .notification: heard?()
     case .copyIn: session.copyFail("no statement of the gateway copies")
-    case .read, .disconnect, .columns, .complete, .empty, .suspended, .parameterTypes, .copyOut, .copyData, .copyDone,
+    case .read, .disconnect, .columns, .empty, .suspended, .parameterTypes, .copyOut, .copyData, .copyDone,
       .notice, .parameter,
       .startTLS:
       break

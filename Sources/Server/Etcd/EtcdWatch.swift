@@ -69,9 +69,9 @@ final class EtcdWatch: Sendable {
     watcher.tell(told, of: self)
   }
 
-  /// After ten minutes of silence, says up to where there was nothing to tell, if that is wanted: one may go on from there.
+  /// After a minute of silence, says up to where there was nothing to tell, if that is wanted: one may go on from there.
   func rest(at revision: Int64, _ now: UInt64) {
-    if wantsProgress, revision >= after, now &- lastWord.load(ordering: .relaxed) >= 600_000_000_000 {
+    if wantsProgress, revision >= after, now &- lastWord.load(ordering: .relaxed) >= 60_000_000_000 {
       tell(revision, [])
     }
   }

@@ -39,6 +39,16 @@ import Testing
     }
   }
 
+  @Test(arguments: [(UInt64(3_000_000), 750), (.max, 2000)]) func aLostProcessorIsPaidFor(
+    _ nanoseconds: UInt64, _ least: Int
+  ) {
+    var solo = alone()
+    solo.hasSpun(found: true, nanoseconds: nanoseconds)
+    var waits = 0
+    while !solo.maySpin() { waits += 1 }
+    #expect((least...least + LoopSolo.pause).contains(waits))
+  }
+
   @Test func oneFindBringsItBack() {
     var solo = alone()
     while solo.maySpin() { solo.hasSpun(found: false) }

@@ -251,7 +251,7 @@ extension DefinitionRunner {
     let all = (newPrimary.map { [$0] } ?? []) + secondary
     // NOT VALID says nothing of the rows that are there.
     record.checks.removeAll { !$0.isValidated }
-    // Whoever changes their values validates them afterwards.
+    // A check for each row would only fill the memory: see `validateKeys`.
     record.foreignKeys = []
     // The other indexes are filled behind the rows, each in its own order.
     let target = TableDescriptor(record, indexes: all.filter { $0.isPrimary || !$0.exclusion.isEmpty })
