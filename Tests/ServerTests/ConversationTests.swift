@@ -258,6 +258,23 @@ import Wire
     #expect(try client.query("SELECT count(*) FROM t").contains("row 2"))
   }
 
+  @Test(arguments: [false, true]) func copyMayFailBehindItsLastRow(isCancelled: Bool) throws {
+    let client = try TestServer().client()
+    _ = try client.query("CREATE TABLE t (id int)")
+    var pen = WireBuffer()
+    try pen.data("1\n\\.\n")
+    let rows = pen.array
+    pen.removeAll()
+    if !isCancelled { pen.copyFail("no") }
+    client.stream.later = [rows, pen.array]
+    client.stream.whileWaiting = { [unowned client] in
+      if isCancelled, client.stream.later.count == 1 { client.connection.cancelStatement() }
+    }
+    let told = try client.query("COPY t FROM STDIN")
+    #expect(told.count == 3 && told[1].hasPrefix("error ERROR 57014"), "\(told)")
+    #expect(try client.query("SELECT count(*) FROM t").contains("row 0"))
+  }
+
   @Test func copyInTakesWhatComes() throws {
     let client = try TestServer().client()
     _ = try client.query("CREATE TABLE t (id int PRIMARY KEY, v text)")
@@ -426,6 +443,39 @@ import Wire
     #expect(try client.query(second).first == "done \(second)")
     client.stream.settle { true }
     #expect(!client.stream.isClosed)
+  }
+
+  @Test func aParseIsTimed() throws {
+    let client = try TestServer().client(["statement_timeout": "1d"])
+    // The limit of the login has its timer under way.
+    for timer in exchange(&client.stream.timers, with: []) { timer() }
+    try #require(client.stream.timers.isEmpty)
+    _ = try client.say(awaitsReady: false) { try $0.parse(ParseMessage(name: "", query: "SELECT")) }
+    #expect(client.stream.timers.count == 1)
+  }
+
+  @Test func aLateSyncIsAwaitedAndCanBeCancelled() throws {
+    let client = try TestServer().client()
+    let made = try client.query(
+      """
+      CREATE TABLE t ();
+      CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql
+        AS 'BEGIN RAISE NOTICE ''now''; PERFORM pg_sleep(5); RETURN NULL; END';
+      CREATE CONSTRAINT TRIGGER late AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION f();
+      SET idle_session_timeout = 1
+      """)
+    try #require(made.contains("done SET"))
+    let inserted = try client.say(awaitsReady: false) {
+      try $0.parse(ParseMessage(name: "", query: "INSERT INTO t DEFAULT VALUES"))
+      try $0.bind(portal: "", statement: "", parameters: [])
+      $0.execute(portal: "")
+    }
+    try #require(inserted == ["parseComplete", "bindComplete", "done INSERT 0 1"])
+    while let timer = client.stream.timers.popLast() { timer() }
+    client.stream.settle { true }
+    client.stream.whenSending = { [unowned client] in client.connection.cancelStatement() }
+    #expect(
+      client.say { $0.sync() }.suffix(2) == ["error ERROR 57014 canceling statement due to user request", "ready I"])
   }
 
   @Test func idleLimits() throws {

@@ -34,4 +34,5 @@ final class CountingSink: ResultSink {
     try inner.copyIn(description)
   }
   func nextCopyData() throws(SQLError) -> [UInt8]? { try inner.nextCopyData() }
+  func endCopyIn() throws(SQLError) { try inner.endCopyIn() }
 }

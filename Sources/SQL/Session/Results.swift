@@ -81,6 +81,8 @@ package protocol ResultSink: AnyObject {
   /// Pieces need not end at line ends.
   func copyIn(_ description: CopyDescription) throws(SQLError)
   func nextCopyData() throws(SQLError) -> [UInt8]?
+  /// The rows are over, perhaps by `\.`. A driver whose client has the last word waits for it; throwing aborts the copy.
+  func endCopyIn() throws(SQLError)
 }
 
 extension ResultSink {
@@ -94,6 +96,7 @@ extension ResultSink {
     throw SQLError(.featureNotSupported, "COPY FROM STDIN is not possible here: this client sends no data")
   }
   package func nextCopyData() throws(SQLError) -> [UInt8]? { nil }
+  package func endCopyIn() throws(SQLError) {}
 }
 
 /// ReadyForQuery's indicator.

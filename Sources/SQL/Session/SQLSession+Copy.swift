@@ -94,6 +94,7 @@ extension SQLSession {
         throw placed
       }
     }
+    try sink.endCopyIn()
     return "COPY \(try insert.finish())"
   }
 

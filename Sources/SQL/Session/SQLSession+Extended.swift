@@ -377,8 +377,14 @@ extension SQLSession {
   }
 
   /// Ends an implicit transaction: Sync. Portals end with it.
-  package func sync() throws(SQLError) {
-    if block == .implicit { try attended { () throws(SQLError) in try self.commit(mayDefer: true) } }
+  ///
+  /// - Parameter sink: takes the notices of deferred triggers.
+  package func sync(_ sink: (any ResultSink)? = nil) throws(SQLError) {
+    if block == .implicit {
+      self.sink = sink
+      defer { self.sink = nil }
+      try attended { () throws(SQLError) in try self.commit(mayDefer: true) }
+    }
     if block == .none { portals.removeAll() }
   }
 }

@@ -36,7 +36,12 @@ extension Connection {
       beginWork(&shared)
       shared.isAnnounced = true
     }
+    // Parsing may wait for a table's lock.
+    renewStatementLimit()
   }
+
+  /// A Sync comes, perhaps in a turn of its own: deferred checks and triggers may be interrupted.
+  func resumeWork() { shared.withLock { if $0.activity.state != .active { beginWork(&$0) } } }
 
   /// Under the lock of `shared`: something begins that others may interrupt. What was asked while it was announced is meant
   /// for it.

@@ -114,8 +114,6 @@ extension Connection {
 
   /// Ends a step that may have left a commit behind, which is then waited for.
   private func finishStep() {
-    // What the client still sends of a COPY is taken before the commit is waited for, or it would be a step of its own.
-    if !isCopyDone { drainCopy() }
     guard let pending = session.pendingCommit else { return complete() }
     awaitsCommit = true
     // The commits of a round share a write.
@@ -186,8 +184,9 @@ extension Connection {
   }
 
   private func sync(failed: Bool) {
+    if session.isInImplicitTransaction { resumeWork() }
     do throws(SQLError) {
-      try session.sync()
+      try session.sync(sink)
       finishStep()
     } catch { fail(error) }
   }
@@ -275,12 +274,6 @@ extension Connection {
   func beginCopyIn(_ description: CopyDescription) {
     isCopyDone = false
     wire.beginCopyIn(WireSink.formats(description))
-  }
-
-  /// The COPY is done with its data before the client is.
-  private func drainCopy() {
-    do throws(SQLError) { while try nextCopyData() != nil {} } catch {}
-    isCopyDone = true
   }
 
   // MARK: The end

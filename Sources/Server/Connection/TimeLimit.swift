@@ -114,7 +114,10 @@ extension Connection {
     guard let sql, wire.phase == .idle else { return }
     shared.withLock { noteIdle(&$0) }
     let timeouts = sql.timeouts
-    if sql.status == .idle {
+    if isMidSequence {
+      // As in PostgreSQL, silence counts from ReadyForQuery on.
+      setLimit(nil, milliseconds: 0)
+    } else if sql.status == .idle {
       setLimit(timeouts.idle > 0 ? .idle : nil, milliseconds: Int(timeouts.idle))
     } else {
       setLimit(

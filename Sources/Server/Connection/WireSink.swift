@@ -205,6 +205,8 @@ final class WireSink: ResultSink {
     return pieces == nil ? data : try pieces?.decoded(data)
   }
 
+  func endCopyIn() throws(SQLError) { while try connection.nextCopyData() != nil {} }
+
   static func formats(_ description: CopyDescription) -> CopyFormats {
     let format: WireFormat = description.format == .binary ? .binary : .text
     return CopyFormats(format: format, columns: Array(repeating: format, count: description.columnCount))

@@ -21,10 +21,12 @@ final class FakeStream: ConnectionStream, @unchecked Sendable {
   var later: [[UInt8]] = []
   /// Called each time that it waits so.
   var whileWaiting: () -> Void = {}
+  var whenSending: () -> Void = {}
   /// The client takes nothing: what was sent counts as unsent.
   var isFull = false
 
   func send(_ bytes: inout WireBuffer) {
+    whenSending()
     sent += bytes.array
     bytes.removeAll()
   }
