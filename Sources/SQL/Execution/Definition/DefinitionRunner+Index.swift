@@ -268,7 +268,7 @@ extension DefinitionRunner {
       if let transform { unsafe try transform(row, fresh, &evaluator.context) }
       if runsOwnersCode { try session.restricted(to: table.owner, insert) } else { try insert() }
     }
-    unsafe try loader.flush(&evaluator.context)
+    unsafe try loader.finish(&evaluator.context)
     if case let later = secondary.filter(\.exclusion.isEmpty), !later.isEmpty {
       try GrowingIndexes(later, of: target, self).fill()
     }

@@ -19,7 +19,7 @@ final class TableLoader {
     (transaction, maySort) = (runner.transaction, writer.primary != nil && writer.indexes.isEmpty)
   }
 
-  /// `flush` must follow the last.
+  /// `finish` must follow the last.
   func add(_ row: ValueBuffer, _ context: inout EvaluationContext) throws(SQLError) {
     guard maySort else { return try writer.insert(row, transaction, &context) }
     try writer.check(row, &context)
@@ -38,7 +38,13 @@ final class TableLoader {
     }
   }
 
-  func flush(_ context: inout EvaluationContext) throws(SQLError) {
+  func finish(_ context: inout EvaluationContext) throws(SQLError) {
+    try flush(&context)
+    // The indexes are sorted next, and need the memory.
+    unordered = nil
+  }
+
+  private func flush(_ context: inout EvaluationContext) throws(SQLError) {
     guard let primary = writer.primary else { return }
     try unordered?.write(transaction) { (_, row) throws(SQLError) in
       writer.unbuildable(primary, try writer.decode(row), &context)
