@@ -3,6 +3,7 @@ import Platform
 import Server
 import Synchronization
 import Synod
+import TestSupport
 import Testing
 
 /// etcd's API, asked as its clients do.
@@ -254,6 +255,43 @@ import Testing
     _ = try await etcd.ask("kv/deleterange", ["key": Gateway.base64("w/7")])
     #expect(try await etcd.until { now.events.count == 1 && half.events.count == 1 })
     #expect(now.events == ["-w/7 was w/7=x"] && half.events == ["-w/7"])
+  }
+
+  /// Keys are written by single statements and by transactions, while such watches come and go beside one that stays.
+  @Test(arguments: 0..<3 as Range<UInt64>) func watchesHearWhatWasReplaced(_ number: UInt64) async throws {
+    let (etcd, seed) = (try Gateway(), Dice.seed(0) + number)
+    var dice = Dice(seed: seed)
+    var (values, count): ([String: String], Int) = ([:], 0)
+    func change() async throws -> String {
+      let key = "k\(dice.below(5))"
+      let was = values[key].map { " was \(key)=\($0)" } ?? ""
+      var request: [String: Any] = ["key": Gateway.base64(key), "prev_kv": dice.chance(20)]
+      count += 1
+      values[key] = !was.isEmpty && dice.chance(25) ? nil : "\(count)"
+      request["value"] = values[key].map(Gateway.base64)
+      _ = try await etcd.ask(values[key] == nil ? "kv/deleterange" : "kv/put", request)
+      return (values[key].map { "\(key)=\($0)" } ?? "-\(key)") + was
+    }
+    let staying = number == 0 ? nil : try Heard(try await etcd.answer("/v3/watch", ["key": Gateway.base64("z")]))
+    for round in 0..<4 {
+      for _ in 0..<6 { _ = try await change() }
+      let start = try await etcd.put("other", "") + 1
+      let wish: [String: Any] = ["key": "aw==", "range_end": "bA==", "start_revision": "\(start)", "prev_kv": true]
+      let answer = try await etcd.answer("/v3/watch", wish)
+      let heard = try Heard(answer)
+      var expected: [String] = []
+      for turn in 0..<40 {
+        expected.append(try await change())
+        // More than the hub remembers.
+        for long in 0..<9 where (number, round, turn) == (2, 1, 20) {
+          _ = try await etcd.put("long\(long)", String(repeating: "x", count: 1 << 20))
+        }
+      }
+      #expect(try await etcd.until { heard.events.count >= expected.count })
+      #expect(heard.events == expected, "seed \(seed)")
+      answer.stream?.gone()
+    }
+    #expect(staying?.events.first == nil)
   }
 
   @Test func aWatchFromFarBackHearsOfItsKeysAndWhatTheyWere() async throws {

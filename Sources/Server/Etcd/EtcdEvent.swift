@@ -8,17 +8,41 @@ struct EtcdEvent: Sendable {
   /// An `EtcdMessageType.event`, in protobuf.
   let told: [UInt8]
   /// The same with the key's former state, where there was one and somebody wants it.
-  let toldWithPrevious: [UInt8]?
+  var toldWithPrevious: [UInt8]?
+  /// The key's new state is the end of `told`.
+  private let stateSizeBytes: Int
+  private let isCreation: Bool
 
-  init(_ pair: EtcdPair, before: EtcdPair? = nil) {
-    (revision, key, isDeletion) = (pair.modified, pair.key, pair.isDeleted)
+  init(_ pair: EtcdPair) {
+    (revision, key, isDeletion, isCreation) = (pair.modified, pair.key, pair.isDeleted, pair.version == 1)
     let state = pair.protobuf(at: revision)
     var writer = ProtobufWriter(capacity: state.count + 8)
     writer.add(1, isDeletion ? 1 : 0)
     writer.add(2, state)
-    told = writer.bytes
-    if let before { writer.add(3, before.protobuf(at: revision)) }
-    toldWithPrevious = before == nil ? nil : writer.bytes
+    (told, stateSizeBytes) = (writer.bytes, state.count)
+  }
+
+  var lacksPrevious: Bool { !isCreation && toldWithPrevious == nil }
+
+  fileprivate mutating func follow(_ earlier: EtcdEvent) {
+    var writer = ProtobufWriter(capacity: earlier.stateSizeBytes + 8)
+    writer.add(3, Array(earlier.told.suffix(earlier.stateSizeBytes)))
+    toldWithPrevious = told + writer.bytes
+  }
+}
+
+extension [EtcdEvent] {
+  /// Gives each the former state of its key.
+  ///
+  /// - Parameter before: the last event of a key before all of these, if it is known.
+  mutating func link(to before: ([UInt8]) -> EtcdEvent?) {
+    var places: [[UInt8]: Int] = [:]
+    for index in indices {
+      let key = self[index].key
+      let place = count > 1 ? places.updateValue(index, forKey: key) : nil
+      guard self[index].lacksPrevious, let earlier = place.map({ self[$0] }) ?? before(key) else { continue }
+      if !earlier.isDeletion { self[index].follow(earlier) }
+    }
   }
 }
 
@@ -52,15 +76,15 @@ extension EtcdSession {
     let rows = try await run(
       Self.text(ofEvents: Self.commits + " LIMIT $2", where: range.condition(3)),
       [.integer(start - 1), .integer(Int64(final - first + 1))] + range.parameters)
-    return (try await events(rows, withPrevious: watches.contains(where: \.wantsPrevious)), end, last == nil)
+    var events = EtcdKeys.found(rows).pairs.map(EtcdEvent.init)
+    if watches.contains(where: \.wantsPrevious) { try await addPrevious(to: &events) }
+    return (events, end, last == nil)
   }
 
   /// Everything that happened after a revision, and the version at which it was read.
-  func events(after revision: Int64, withPrevious: Bool) async throws(WireReport) -> (
-    events: [EtcdEvent], revision: Int64
-  ) {
+  func events(after revision: Int64) async throws(WireReport) -> (events: [EtcdEvent], revision: Int64) {
     let rows = try await run(Self.allEvents, [.integer(revision)])
-    return (try await events(rows, withPrevious: withPrevious), rows.integer(0, 0) ?? revision)
+    return (EtcdKeys.found(rows).pairs.map(EtcdEvent.init), rows.integer(0, 0) ?? revision)
   }
 
   /// The transaction that a notification names; null for what somebody has said there by hand.
@@ -78,23 +102,16 @@ extension EtcdSession {
     """
   }
 
-  private func events(_ rows: EtcdRows, withPrevious: Bool) async throws(WireReport) -> [EtcdEvent] {
-    let pairs = EtcdKeys.found(rows).pairs
-    var before = withPrevious ? try await states(before: pairs) : [:]
-    return pairs.map { pair in
-      EtcdEvent(pair, before: withPrevious ? exchange(&before[pair.key], with: pair.isDeleted ? nil : pair) : nil)
-    }
-  }
-
-  /// What keys were before the first of their changes.
-  private func states(before changes: [EtcdPair]) async throws(WireReport) -> [[UInt8]: EtcdPair] {
+  /// Reads what keys were before the first of their changes, where that is not known yet.
+  func addPrevious(to events: inout [EtcdEvent]) async throws(WireReport) {
+    guard events.contains(where: \.lacksPrevious) else { return }
     var seen: Set<[UInt8]> = []
-    let firsts = changes.filter { seen.insert($0.key).inserted && $0.version != 1 }
+    let firsts = events.filter { seen.insert($0.key).inserted && $0.lacksPrevious }
     // What is gone is left out, as etcd does after a compaction: the earliest that can be read is sought by halves.
     var (open, tried, found) = (firsts.indices, 0, [EtcdPair]())
     while !open.isEmpty {
       do throws(WireReport) {
-        found = try await EtcdKeys(self).read(firsts[tried...].map(\.key), at: firsts[tried].modified - 1)
+        found = try await EtcdKeys(self).read(firsts[tried...].map(\.key), at: firsts[tried].revision - 1)
         open = open.lowerBound..<tried
       } catch {
         if error.sqlState == "42501" { break }
@@ -103,6 +120,7 @@ extension EtcdSession {
       }
       tried = open.lowerBound + open.count / 2
     }
-    return Dictionary(found.map { ($0.key, $0) }) { first, _ in first }
+    let states = Dictionary(found.map { ($0.key, $0) }) { first, _ in first }
+    events.link { states[$0].map(EtcdEvent.init) }
   }
 }

@@ -26,13 +26,15 @@ final class EtcdHub: Sendable {
   private struct State {
     /// 0 until the first look.
     var last: Int64 = 0
-    /// Somebody wants `last` to pass commits that had no events.
+    /// The hub is to read: `last` is to pass commits that had no events, or echoes did not say enough.
     var isAsked = false
     /// The hub reads what follows `last`, or does not listen: nobody else moves it.
     var isReading = true
     /// How many commits in a row, up to `last`, were writes of this node's clients.
     var echoCount = 0
     var watches = EtcdWatchTable()
+    /// Up to `last`, while a watch wants to hear what was replaced.
+    var latest = EtcdLatest()
     /// When watches were asked whether they want to hear that nothing happens.
     var lastRest: UInt64 = 0
     /// For each watcher, how many groups of its watches read for themselves.
@@ -236,7 +238,9 @@ final class EtcdHub: Sendable {
   private func handOnEchoes(_ said: [SQLNotification]) -> Bool {
     state.withLock { state in
       // Nobody wants to hear what happens: the next watch says from where on.
-      if state.watches.all.isEmpty, state.behind.isEmpty, state.waiters.isEmpty { state.last = 0 }
+      if state.watches.all.isEmpty, state.behind.isEmpty, state.waiters.isEmpty {
+        (state.last, state.latest) = (0, EtcdLatest())
+      }
       let isTold = tellEchoes(said, &state)
       // Now and then all the same: a writer may wait long for its answer.
       state.isReading =
@@ -249,7 +253,7 @@ final class EtcdHub: Sendable {
   /// False: what follows them is to be read.
   private func tellEchoes(_ said: [SQLNotification], _ state: inout State) -> Bool {
     guard let database else { return false }
-    let isWanted = state.last > 0 && state.watches.countWithPrevious == 0
+    let isWanted = state.last > 0
     wantsEchoes.store(isWanted, ordering: .relaxed)
     let (commits, mustRead) = echoes.withLock { echoes -> ([[EtcdEvent]], Bool) in
       for word in said { echoes.hear(of: Int64(word.payload), at: Int64(word.version.rawValue)) }
@@ -259,8 +263,16 @@ final class EtcdHub: Sendable {
     }
     if mustRead { state.echoCount = 0 }
     if let revision = commits.last?.first?.revision {
+      var events = commits.count == 1 ? commits[0] : commits.flatMap { $0 }
+      if state.watches.countWithPrevious > 0 {
+        events.link { state.latest[$0] }
+        guard !events.contains(where: \.lacksPrevious) else {
+          (state.isAsked, state.echoCount) = (true, 0)
+          return false
+        }
+      }
       state.echoCount = revision - state.last == commits.count ? state.echoCount + commits.count : 0
-      tell(commits.count == 1 ? commits[0] : commits.flatMap { $0 }, through: revision, &state)
+      tell(events, through: revision, &state)
     }
     return !mustRead
   }
@@ -290,15 +302,19 @@ final class EtcdHub: Sendable {
   private func handOn(_ session: EtcdSession) async throws(WireReport) {
     let (last, wantsPrevious) = state.withLock { ($0.last, $0.watches.countWithPrevious > 0) }
     guard last > 0 else { return }
-    let (events, revision): ([EtcdEvent], Int64)
+    var (events, revision): ([EtcdEvent], Int64)
     do throws(WireReport) {
-      (events, revision) = try await session.events(after: last, withPrevious: wantsPrevious)
+      (events, revision) = try await session.events(after: last)
+      if wantsPrevious {
+        state.withLock { state in events.link { state.latest[$0] } }
+        try await session.addPrevious(to: &events)
+      }
     } catch {
       guard error.sqlState == "72000" else { throw error }
       // Nobody listened for longer than is kept.
       let now = try await EtcdKeys(session).revision()
       let watches = state.withLock { state in
-        defer { (state.last, state.watches) = (now, EtcdWatchTable()) }
+        defer { (state.last, state.watches, state.latest) = (now, EtcdWatchTable(), EtcdLatest()) }
         return state.watches.all
       }
       for watch in watches.values { watch.cancel(compacted: now) }
@@ -325,6 +341,7 @@ final class EtcdHub: Sendable {
       }
     }
     state.waiters.forEach(near: events[...]) { $0.bell.yield() }
+    if state.watches.countWithPrevious > 0 { state.latest.note(events) } else { state.latest = EtcdLatest() }
     state.last = revision
   }
 
