@@ -445,6 +445,15 @@ import Wire
     #expect(!client.stream.isClosed)
   }
 
+  @Test func timersOfTwoLimitsDoNotPileUp() throws {
+    let client = try TestServer().client(["statement_timeout": "30s", "idle_session_timeout": "2d"])
+    for _ in 0..<10 {
+      _ = try client.query("SELECT")
+      for timer in exchange(&client.stream.timers, with: []) { timer() }
+      #expect(client.stream.timers.count == 1)
+    }
+  }
+
   @Test func aParseIsTimed() throws {
     let client = try TestServer().client(["statement_timeout": "1d"])
     // The limit of the login has its timer under way.
