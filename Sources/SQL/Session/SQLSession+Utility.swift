@@ -308,6 +308,14 @@ extension SQLSession {
     _ execute: Syntax.Execute, _ sink: any ResultSink
   ) throws(SQLError) -> String {
     let statement = try statement(for: execute)
+    switch statement.statement {
+    case .query, .insert, .update, .delete, .merge: break
+    default:
+      // The protocol's Parse takes statements that PREPARE does not.
+      throw SQLError(
+        .featureNotSupported, "EXECUTE of prepared statement \"\(execute.name.text)\" is not supported",
+        hint: "EXECUTE runs SELECT, INSERT, UPDATE, DELETE and MERGE. Run others by the driver that has prepared them.")
+    }
     var hasShown = false
     return try repeating(&hasShown) { (hasShown) throws(SQLError) in
       var runner = try self.runner(statement)
