@@ -214,7 +214,9 @@ let package = Package(
       exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
       name: "SynodTests",
-      dependencies: ["Synod", "Simulation", "Platform", "Encoding", "Log", "Paxos", "Replication", "Transactions"],
+      dependencies: [
+        "Synod", "Simulation", "Platform", "Encoding", "Log", "Paxos", "Replication", "Transactions", "TestSupport",
+      ],
       exclude: ["Data"], swiftSettings: tests),
     // Programs in C and Python, over the library as it was built.
     .testTarget(name: "CLibraryTests", exclude: ["Programs"], swiftSettings: tests),

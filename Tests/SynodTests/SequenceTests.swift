@@ -3,6 +3,7 @@ import Platform
 import Replication
 import Simulation
 import Synod
+import TestSupport
 import Testing
 
 /// Sequences hand out numbers that were reserved ahead. No number comes twice, whatever happens; none is skipped when
@@ -73,6 +74,72 @@ import Testing
       cuts += 1
     }
     #expect(cuts > 1)
+  }
+
+  /// Calls in any order beside a counter, mostly forward, with closings and power cuts between them.
+  @Test(arguments: 0..<12 as Range<UInt64>) func setvalCountsAsACounterDoes(_ number: UInt64) throws {
+    let seed = Dice.seed(0) + number
+    var dice = Dice(seed: seed)
+    let step: Int64 = [1, 3, -1, -2][Int(number % 4)]
+    var disk = SimulatedDisk(seed: seed)
+    var database = try Workload.open(disk)
+    try database.execute("CREATE SEQUENCE s INCREMENT \(step) MINVALUE -9000000 MAXVALUE 9000000 START 0")
+    var (last, isCalled): (Int64, Bool) = (0, false)
+    for turn in 0..<300 {
+      let (choice, comment): (Int, Comment) = (dice.below(100), "seed \(seed), turn \(turn)")
+      if choice < 4 {
+        (last, isCalled) = (last + Int64(dice.below(9) - 4), dice.chance(50))
+      } else if choice < 60 {
+        (last, isCalled) = (last + step * Int64(1 + dice.below(dice.chance(90) ? 12 : 2000)), true)
+      }
+      if choice < 60 {
+        _ = try database.query("SELECT setval('s', \(last), \(isCalled))")
+      } else if choice < 62 {
+        try database.close()
+        database = try Workload.open(disk)
+      } else {
+        let isCut = choice < 65
+        if isCut {
+          disk = disk.survivor(seed: seed)
+          try? database.close()
+          database = try Workload.open(disk)
+        }
+        let expected = isCalled ? last + step : last
+        (last, isCalled) = (try next(database), true)
+        try #require((last - expected) % step == 0, comment)
+        try #require((0...(isCut ? 1024 : 0)).contains((last - expected) / step), comment)
+      }
+      let shown = try database.query("SELECT last_value || ' ' || is_called FROM s").rows[0][0].text
+      try #require(shown == "\(last) \(isCalled)", comment)
+    }
+    try database.close()
+  }
+
+  @Test func nothingIsSkippedAmongManySessions() throws {
+    let database = try Workload.open(SimulatedDisk(seed: 1))
+    try database.execute("CREATE SEQUENCE s")
+    DispatchQueue.concurrentPerform(iterations: 8) { _ in
+      _ = try? database.query("SELECT count(nextval('s')) FROM generate_series(1, 50000)")
+    }
+    #expect(try next(database) == 400_001)
+    try database.close()
+  }
+
+  @Test func onlyAHabitOfSetvalTakesReservedNumbers() throws {
+    let disk = SimulatedDisk(seed: 1)
+    let database = try Workload.open(disk)
+    func version() throws -> Int {
+      try #require(Int(try database.query("SELECT synod_snapshot_version()").rows[0][0].text ?? ""))
+    }
+    try database.execute("CREATE SEQUENCE s; CREATE SEQUENCE once; CREATE SEQUENCE high START \(Int64.max - 49)")
+    let before = try version()
+    _ = try database.query("SELECT setval('s', nextval('s') + 2) FROM generate_series(1, 1000)")
+    #expect(try version() - before < 200)
+    _ = try database.query("SELECT setval('high', nextval('high') + 1) FROM generate_series(1, 25)")
+    #expect(throws: (any Error).self) { try next(database, "high") }
+    _ = try database.query("SELECT setval('once', nextval('once') + 2), setval('s', 3000)")
+    let reopened = try Workload.open(disk.survivor(seed: 1))
+    #expect(try [next(reopened, "once"), next(reopened)] == [4, 3001])
   }
 
   /// Leaders come and go, in order and not, while numbers are taken.

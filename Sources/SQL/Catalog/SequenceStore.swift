@@ -22,6 +22,7 @@ package import Values
 // 2. A state that someone else may have changed (a new leader took over) is forgotten by `forget()`, and what was being
 //    reserved meanwhile is not kept.
 // 3. What is given back was taken out of memory before, and is still the end of what was reserved.
+// 4. A commit gives its lock back before its thread has told memory. So who has the lock waits for that, too: `takeTurn`.
 
 /// Gives out numbers; shared by all sessions.
 package final class SequenceStore: Sendable {
@@ -45,6 +46,22 @@ package final class SequenceStore: Sendable {
       reservation = min(max(32, sequence.cache), SequenceStore.largestCache)
     }
   }
+  /// Calls of setval() in a row that have moved a sequence forward.
+  private struct Leaps {
+    private var count = 0
+    private var time: Int64 = 0
+
+    /// Who does it so often takes numbers that way, and gets them from reservations. Any other setval() is written as it is, so
+    /// that a crash or a backup shows just that value.
+    var isHabit: Bool { count >= 8 }
+
+    /// With one more. A minute's rest ends a row.
+    func followed(at now: Int64) -> Leaps {
+      var next = Leaps()
+      (next.count, next.time) = (now - time < 60_000_000_000 ? count + 1 : 1, now)
+      return next
+    }
+  }
   private struct Reserved {
     var rule: Rule
     var next: Int64
@@ -54,7 +71,16 @@ package final class SequenceStore: Sendable {
     var time: Int64
     /// Where the reservation committed.
     var version: Version
+    var isCalled = true
+    var leaps = Leaps()
     var last: Int64 { next &+ (count - 1) &* rule.increment }
+
+    /// How many calls of nextval() would lead there; nil: none.
+    func steps(to value: Int64) -> UInt64? {
+      let (low, high) = rule.increment > 0 ? (next &- rule.increment, value) : (value, next &- rule.increment)
+      let (steps, rest) = UInt64(bitPattern: high &- low).quotientAndRemainder(dividingBy: rule.increment.magnitude)
+      return low < high && rest == 0 ? steps : nil
+    }
   }
   /// A number, and the commit without which it would be given out again.
   package struct Issued: Sendable {
@@ -70,6 +96,9 @@ package final class SequenceStore: Sendable {
 
   private let manager: TransactionManager
   private let reserved: Mutex<[ObjectID: Reserved]> = Mutex([:])
+  /// The sequences that somebody changes, and whether another waits for that.
+  private let turns: Mutex<[ObjectID: Bool]> = Mutex([:])
+  private let turnEnds = FutexWord()
   /// How often everything was forgotten.
   private let generation = Atomic<UInt64>(0)
 
@@ -125,7 +154,8 @@ package final class SequenceStore: Sendable {
       var isOpen = true
       defer { if isOpen { transaction.rollback() } }
       let key = KeySpace.sequence(storage)
-      _ = try sqlErrors { () throws(TransactionError) in try transaction.lock(key, .update, .wait) }
+      try takeTurn(storage, transaction)
+      defer { endTurn(storage) }
       // Whoever held the lock may have reserved for all of us.
       if let issued = takeReserved(storage, rule) { return issued }
       let now = monotonicNanoseconds()
@@ -138,16 +168,37 @@ package final class SequenceStore: Sendable {
       }
       isOpen = false
       let version = transaction.version
-      reserved.withLock { map in
-        // Whoever was quicker keeps what it has; the rest of ours is skipped.
-        if let other = map[storage], other.rule == rule, other.count > 0 { return }
-        guard generation == self.generation.load(ordering: .relaxed) else { return }
-        map[storage] = Reserved(
-          rule: rule, next: first &+ rule.increment, count: count - 1, size: size, time: now, version: version)
-      }
+      keep(
+        Reserved(
+          rule: rule, next: first &+ rule.increment, count: count - 1, size: size, time: now, version: version,
+          leaps: reserved.withLock { $0[storage]?.leaps ?? Leaps() }), storage, generation)
       // In the log before anything that uses the number: nobody has to wait for it. Its lock goes when it is delivered.
       if case .pending = progress { transaction.whenCommitted(durable: false) { _ in } }
       return Issued(number: first, version: version)
+    }
+  }
+
+  /// Locks a sequence, in the store and in memory. `endTurn` must follow.
+  private func takeTurn(_ storage: ObjectID, _ transaction: Transaction) throws(SQLError) {
+    _ = try sqlErrors { () throws(TransactionError) in try transaction.lock(KeySpace.sequence(storage), .update, .wait)
+    }
+    while true {
+      let seen = turnEnds.load()
+      let isFree = turns.withLock { $0.updateValue($0[storage] != nil, forKey: storage) == nil }
+      if isFree { return }
+      EventLoop.blocking { turnEnds.wait(while: seen, timeoutNanoseconds: 1_000_000_000) }
+    }
+  }
+
+  private func endTurn(_ storage: ObjectID) {
+    guard turns.withLock({ $0.removeValue(forKey: storage) }) == true else { return }
+    turnEnds.increment()
+    turnEnds.wake()
+  }
+
+  private func keep(_ state: Reserved, _ storage: ObjectID, _ generation: UInt64) {
+    reserved.withLock { map in
+      if generation == self.generation.load(ordering: .relaxed) { map[storage] = state }
     }
   }
 
@@ -264,23 +315,51 @@ package final class SequenceStore: Sendable {
 
   /// setval(): the next number is `value`, or the one after it when `isCalled`.
   ///
-  /// - Returns: where it committed.
-  package func set(_ storage: ObjectID, to value: Int64, isCalled: Bool) throws(SQLError) -> Version {
+  /// - Returns: the commit on which it rests.
+  package func set(_ storage: ObjectID, _ rule: Rule, to value: Int64, isCalled: Bool) throws(SQLError) -> Version {
+    let now = monotonicNanoseconds()
+    if isCalled, let version = leap(storage, rule, to: value, now) { return version }
+    let generation = generation.load(ordering: .relaxed)
     let transaction = try sqlErrors { () throws(TransactionError) in try manager.begin(SequenceStore.own) }
     defer { transaction.rollback() }
     let key = KeySpace.sequence(storage)
+    try takeTurn(storage, transaction)
+    defer { endTurn(storage) }
+    let leaps = reserved.withLock { map -> Leaps in
+      map[storage]?.count = 0
+      guard isCalled, let state = map[storage], state.rule == rule, state.steps(to: value) != nil else {
+        return Leaps()
+      }
+      return state.leaps.followed(at: now)
+    }
+    let size = leaps.isHabit ? nextSize(storage, rule, now) : 1
+    let count = try plan((value, false), rule, size, "").count - 1
     try sqlErrors { () throws(TransactionError) in
-      _ = try transaction.lock(key, .update, .wait)
-      try transaction.put(key, SequenceStore.encode(value, isCalled: isCalled))
+      try transaction.put(key, SequenceStore.encode(value &+ count &* rule.increment, isCalled: isCalled))
       try transaction.commit(durable: false)
     }
-    forget(storage)
+    keep(
+      Reserved(
+        rule: rule, next: value &+ rule.increment, count: count, size: size, time: now, version: transaction.version,
+        isCalled: isCalled, leaps: leaps), storage, generation)
     return transaction.version
+  }
+
+  /// Takes the numbers up to `value`, if they are reserved.
+  private func leap(_ storage: ObjectID, _ rule: Rule, to value: Int64, _ now: Int64) -> Version? {
+    reserved.withLock { map in
+      guard var state = map[storage], state.rule == rule, case let leaps = state.leaps.followed(at: now), leaps.isHabit,
+        let steps = state.steps(to: value), steps <= state.count
+      else { return nil }
+      (state.next, state.count, state.leaps) = (value &+ rule.increment, state.count - Int64(steps), leaps)
+      map[storage] = state
+      return state.version
+    }
   }
 
   /// What `SELECT * FROM sequence` shows: the last value, and whether it was given out. Reservations show as in memory.
   package func current(_ storage: ObjectID, _ rule: Rule) throws(SQLError) -> (last: Int64, isCalled: Bool) {
-    if let state = reserved.withLock({ $0[storage] }) { return (state.next &- state.rule.increment, true) }
+    if let state = reserved.withLock({ $0[storage] }) { return (state.next &- state.rule.increment, state.isCalled) }
     let transaction = try sqlErrors { () throws(TransactionError) in try manager.begin() }
     defer { transaction.rollback() }
     return try state(transaction, KeySpace.sequence(storage)) ?? (rule.start, false)

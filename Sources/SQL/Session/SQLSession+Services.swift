@@ -192,7 +192,8 @@ extension SQLSession: StatementServices {
           "setval: value \(value) is out of bounds for sequence \"\(sequence.name)\" (\(sequence.minimum)..\(sequence.maximum))"
         )
       }
-      transaction?.outlast(try database.sequences.set(sequence.storage, to: value, isCalled: isCalled))
+      let rule = SequenceStore.Rule(sequence)
+      transaction?.outlast(try database.sequences.set(sequence.storage, rule, to: value, isCalled: isCalled))
       if isCalled { currentValues[id] = value }
       return value
     }
