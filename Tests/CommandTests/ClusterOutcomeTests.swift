@@ -3,36 +3,6 @@ import Testing
 
 /// What a client is told of a statement that was under way when its leader was deposed.
 @Suite(.serialized) struct ClusterOutcomeTests {
-  /// A client that is connected, and says what it is told to.
-  private final class Talker {
-    private let process = Process()
-    private let input = Pipe()
-    private let output = Pipe()
-
-    init(_ url: String) throws {
-      process.executableURL = Synod.executable
-      process.arguments = ["--mode", "list", "-noheader", url]
-      process.standardInput = input
-      process.standardOutput = output
-      process.standardError = output
-      try process.run()
-    }
-
-    func say(_ statement: String) throws {
-      try input.fileHandleForWriting.write(contentsOf: Data((statement + "\n").utf8))
-    }
-
-    /// Everything that it was answered, once it has said all.
-    func end() throws -> String {
-      try input.fileHandleForWriting.close()
-      let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-      process.waitUntilExit()
-      return text
-    }
-
-    deinit { if process.isRunning { kill(process.processIdentifier, SIGKILL) } }
-  }
-
   /// It reached no other node, so it was not committed; its session follows the leadership, and there it is: once.
   @Test func aStatementUnderWayOnADeposedLeaderIsCommittedOnce() throws {
     let cluster = try ServedCluster { _, _ in ["--faults"] }
@@ -42,7 +12,8 @@ import Testing
     let leader = try #require(cluster.leader())
     let other = try #require((1...3).first { $0 != leader })
     _ = try cluster.ask(leader, ["CREATE TABLE t (k int PRIMARY KEY, v int)", "INSERT INTO t VALUES (1, 0)"])
-    let client = try Talker(try cluster.url(leader))
+    let client = try PipedShell(try cluster.url(leader))
+    defer { client.stop() }
     try client.say("SELECT 'connected';")
     #expect(
       try cluster.eventually {
@@ -60,7 +31,7 @@ import Testing
     let others = (1...3).filter { $0 != leader }
     #expect(cluster.eventually { others.contains { (try? cluster.nodes[$0]?.http("/primary")) == "leader\n" } })
     _ = try node.http("/faults/block?")
-    let said = try client.end()
+    let said = try client.finish("")
     #expect(said.contains("connected") && !said.contains("ERROR"), "\(said)\n\(node.words.suffix(3000))")
     // On a busy machine the leadership may pass on once more meanwhile.
     var value = ""

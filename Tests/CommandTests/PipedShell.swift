@@ -17,9 +17,9 @@ final class PipedShell {
     try process.run()
   }
 
-  func say(_ text: String, until answer: String) throws {
+  func say(_ text: String, until answer: String? = nil) throws {
     input.fileHandleForWriting.write(Data((text + "\n").utf8))
-    while !said.contains(answer) {
+    while let answer, !said.contains(answer) {
       let data = output.fileHandleForReading.availableData
       try #require(!data.isEmpty, "\(said)")
       said += String(decoding: data, as: UTF8.self)
