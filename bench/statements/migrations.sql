@@ -82,3 +82,28 @@ ALTER TABLE changed ADD PRIMARY KEY (code);
 -- before: CALL remake(', up bigint DEFAULT 1 REFERENCES changed, PRIMARY KEY (id), UNIQUE (code), UNIQUE (made, code)');
 ALTER TABLE changed ALTER amount TYPE float8;
 -- after: SELECT count(*), sum(id), max(made) FROM changed;
+
+-- 18 a serial key is added
+-- before: CALL remake();
+ALTER TABLE changed ADD place bigserial PRIMARY KEY;
+-- after: SELECT count(*), sum(id), max(place) FROM changed;
+
+-- 19 a primary key is replaced
+-- before: CALL remake(', PRIMARY KEY (id)');
+ALTER TABLE changed DROP CONSTRAINT changed_pkey, ADD PRIMARY KEY (code, id);
+-- after: SELECT count(*), sum(id), max(made) FROM changed;
+
+-- 20 a column gets a domain
+-- before: CALL remake(', PRIMARY KEY (id), UNIQUE (code)'); DROP DOMAIN IF EXISTS digest; CREATE DOMAIN digest text CHECK (length(VALUE) = 32);
+ALTER TABLE changed ALTER code TYPE digest;
+-- after: SELECT count(*), sum(id), max(code) FROM changed;
+
+-- 21 a column of 500 partitions is dropped
+-- before: CALL divide(500);
+ALTER TABLE whole DROP code;
+-- after: DROP TABLE whole;
+
+-- 22 one is renamed
+-- before: CALL divide(500);
+ALTER TABLE whole RENAME code TO label;
+-- after: DROP TABLE whole;

@@ -239,7 +239,7 @@ extension DefinitionRunner {
 
   /// Takes the table out of the publications that filter by a column, or list no other.
   func unpublish(needing column: ColumnDescriptor, of table: TableDescriptor, cascade: Bool) throws(SQLError) {
-    for var publication in try catalog().publications {
+    for var publication in try catalog().naming(table.id).publications {
       guard let member = publication.members.first(where: { $0.table == table.id }),
         isFiltered(member, by: column, of: table)
           || member.columns.filter({ !table.column($0).isDropped }) == [column.number]

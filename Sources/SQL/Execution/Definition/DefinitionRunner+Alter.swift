@@ -42,12 +42,14 @@ extension DefinitionRunner {
     for step in AlterStep.allCases {
       guard let actions = byStep.removeValue(forKey: step) else { continue }
       for action in actions { try checkOnly(action, table, isOnly: isOnly) }
-      guard step != .setType else {
-        try retype(actions, table.id, isOnly: isOnly)
-        continue
+      if step != .addColumn, step != .addKey { try finishRewrite() }
+      switch step {
+      case .setType: try retype(actions, table.id, isOnly: isOnly)
+      case .addColumn: try addColumns(actions, to: table.id)
+      default: for action in actions { try apply(action, to: table.id, isOnly: isOnly) }
       }
-      for action in actions { try apply(action, to: table.id, isOnly: isOnly) }
     }
+    try finishRewrite()
     return tag
   }
 
@@ -133,10 +135,7 @@ extension DefinitionRunner {
     default: break
     }
     switch action.kind {
-    case .addColumn(let column, let ifNotExists):
-      try adding(column.name.text, to: table) { () throws(SQLError) in
-        try self.addColumn(column, table, ifNotExists: ifNotExists)
-      }
+    case .addColumn: try addColumns([action], to: id)
     case .dropColumn(let name, let ifExists, let behavior):
       try dropColumn(name, table, ifExists: ifExists, cascade: behavior == .cascade, isOnly: isOnly)
     case .attachPartition(let name, let bound): try attachPartition(name, bound, id)
@@ -327,7 +326,7 @@ extension DefinitionRunner {
     record.foreignKeys.removeAll { $0.referencedTable == table.id && $0.referencedIndex == index.id }
     let final = record
     if index.isPrimary {
-      try rewrite(table, into: final, primary: .some(nil))
+      if try !postponeRewrite(of: table, into: final) { try rewrite(table, into: final, primary: .some(nil)) }
       try apply { $0.remove(.index(index)) }
     } else {
       try apply { changes in

@@ -12,16 +12,32 @@ extension DefinitionRunner {
     try rebuild(now.secondaryIndexes.filter { $0.readsWholeRows(of: now) }, concurrently: false)
   }
 
-  func addColumn(
+  /// Their constraints come when all are there: they may name each other.
+  func addColumns(_ actions: [Syntax.AlterAction], to id: ObjectID) throws(SQLError) {
+    var (untested, holding): ([Syntax.TableConstraint], [Syntax.TableConstraint]) = ([], [])
+    for action in actions {
+      guard case .addColumn(let column, let ifNotExists) = action.kind else { continue }
+      let table = try table(id)
+      try adding(column.name.text, to: table) { () throws(SQLError) in
+        let (constraints, hold) = try self.addColumn(column, table, ifNotExists: ifNotExists)
+        if hold { holding += constraints } else { untested += constraints }
+      }
+    }
+    try addConstraints(untested, to: id, isNew: false)
+    try addConstraints(holding, to: id, isNew: true)
+  }
+
+  /// - Returns: its constraints, and whether they are known to hold.
+  private func addColumn(
     _ definition: Syntax.ColumnDefinition, _ table: TableDescriptor, ifNotExists: Bool
-  ) throws(SQLError) {
+  ) throws(SQLError) -> ([Syntax.TableConstraint], hold: Bool) {
     if table.isPartition { throw SQLError(.wrongObjectType, "cannot add column to a partition") }
     if table.column(named: definition.name.text) != nil {
       if ifNotExists {
         notice(
           .duplicateColumn,
           "column \"\(definition.name.text)\" of relation \"\(table.name)\" already exists, skipping")
-        return
+        return ([], true)
       }
       throw SQLError(
         .duplicateColumn, "column \"\(definition.name.text)\" of relation \"\(table.name)\" already exists")
@@ -55,6 +71,12 @@ extension DefinitionRunner {
     } else {
       value = try binder.defaultValue(column)
     }
+    // A domain's checks may call functions, too.
+    let mayReadRows = value.callsUsersFunction || column.type.domain != 0
+    if mayReadRows { try finishRewrite() }
+    // The rows may lie elsewhere by now.
+    let table = try self.table(table.id)
+    record.storage = table.storage
     if value.volatility == .immutable || value.volatility == .stable, column.generated == nil {
       // Rows that are there read the column as this value; they are not touched.
       do throws(SQLError) {
@@ -71,8 +93,12 @@ extension DefinitionRunner {
       try put(.table(record))
     } else {
       let compiled = try CompiledExpression(value.withoutPositions)
-      try rewrite(table, into: record, primary: nil) { (_, new, context) throws(SQLError) in
-        new[place] = try compiled.value(new.frame, &context)
+      if !mayReadRows, try postponeRewrite(of: table, into: record) {
+        postponed?.columns.append((place, compiled))
+      } else {
+        try rewrite(table, into: record, primary: nil) { (_, new, context) throws(SQLError) in
+          new[place] = try compiled.value(new.frame, &context)
+        }
       }
     }
     try forChildren(of: table) { (child) throws(SQLError) in
@@ -81,7 +107,7 @@ extension DefinitionRunner {
     // A column of nulls refers to nothing, as a new table does.
     let isBlank = value.volatility != .volatile && column.generated == nil && column.missing.isNull
     let onlyRefers = constraints.allSatisfy { if case .foreignKey = $0.kind { true } else { false } }
-    try addConstraints(constraints, to: table.id, isNew: isBlank && onlyRefers)
+    return (constraints, isBlank && onlyRefers)
   }
 
   /// Adds a column of the parent to a table.

@@ -20,6 +20,7 @@ extension DefinitionRunner {
     for constraint in constraints.enumerated().sorted(by: {
       (rank($0.element), $0.offset) < (rank($1.element), $1.offset)
     }) {
+      if rank(constraint.element) > 0 { try finishRewrite() }
       try add(constraint.element, to: id, isNew: isNew, isOnly: isOnly)
     }
   }

@@ -236,6 +236,7 @@ extension DefinitionRunner {
   ) throws(SQLError) {
     try keepOutRowLocks(of: table)
     try lockForChange(table)
+    let added = postponed?.table == table.id ? postponed.take()?.columns ?? [] : []
     var record = changed
     record.storage = try newID()
     session.noteRewriting(table, into: record.storage)
@@ -265,6 +266,7 @@ extension DefinitionRunner {
     try forEachRow(table) { (row, _) throws(SQLError) in
       evaluator.arena.reset()
       for place in 0..<fresh.count { fresh[place] = place < row.count ? row[place] : .null }
+      for (place, value) in added { fresh[place] = unsafe try value.value(fresh.frame, &evaluator.context) }
       if let transform { unsafe try transform(row, fresh, &evaluator.context) }
       if runsOwnersCode { try session.restricted(to: table.owner, insert) } else { try insert() }
     }

@@ -37,10 +37,13 @@ extension DefinitionRunner {
       if column.type == type, using == nil { continue }
       let value = try self.value(of: column, as: type, using, table, binder)
       let ignoresZone = try self.ignoresZone(of: column, table)
+      let unchecked = type.domain == 0 ? value : try self.value(of: column, as: type.base, using, table, binder)
+      // Over a domain, a name may mean another function.
+      let meansSame = type.domain == column.type.domain || !computes(table) { $0.columnsUsed.contains(column.place) }
       changes.append(
         Retyping(
           name: name, column: column, type: type, value: try CompiledExpression(value.withoutPositions),
-          isWidening: value.isPlainCast(of: column, ignoresZone: ignoresZone)
+          isWidening: meansSame && unchecked.isPlainCast(of: column, ignoresZone: ignoresZone)
             && type.widens(column.type, ignoresZone: ignoresZone),
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
@@ -154,6 +157,7 @@ extension DefinitionRunner {
       }
     if staysInPlace {
       try lockForChange(table)
+      try checkDomains(changes.filter { $0.type.domain != 0 }, table)
       try put([.table(record)] + indexes.map { .index($0) })
       return []
     }
@@ -168,6 +172,16 @@ extension DefinitionRunner {
       try retypeIdentity(change.name, table, to: change.type)
     }
     return Set(changes.map(\.column.number) + table.live.filter { $0.generated != nil }.map(\.number))
+  }
+
+  /// Values that stay where they are must pass the checks of their new domains.
+  private func checkDomains(_ changes: [Retyping], _ table: TableDescriptor) throws(SQLError) {
+    guard !changes.isEmpty else { return }
+    let (_, evaluator) = try makeEvaluator()
+    try forEachRow(table, reading: changes.map(\.column.place).sorted()) { (row, _) throws(SQLError) in
+      evaluator.arena.reset()
+      for change in changes { _ = unsafe try change.value.value(row.frame, &evaluator.context) }
+    }
   }
 
   /// What reads the table's rows must take the new types, and what is stored must still be the same for every session:
@@ -219,7 +233,7 @@ extension DefinitionRunner {
   }
 
   /// Whether an index, a generated column or a check of the table has such an expression.
-  private func computes(_ table: TableDescriptor, by isSuch: (TypedExpression) -> Bool) -> Bool {
+  func computes(_ table: TableDescriptor, by isSuch: (TypedExpression) -> Bool) -> Bool {
     let indexed = table.indexes.flatMap { $0.keys.map(\.expression) + [$0.predicate] }
     guard let binder = try? session.makeBinder() else { return true }
     return (indexed + table.live.map(\.generated) + table.checks.map(\.expression)).contains { stored in
@@ -273,10 +287,8 @@ extension DefinitionRunner {
 }
 
 extension SQLType {
-  /// Whether it has every value of `other`, in the same bytes.
+  /// Whether it has every value of `other`, in the same bytes, as far as no domain's check refuses it.
   fileprivate func widens(_ other: SQLType, ignoresZone: Bool) -> Bool {
-    // A domain has checks.
-    guard self == base, other == other.base else { return false }
     if id == other.id, modifier < 0 || modifier == other.modifier { return true }
     switch (other.id, id) {
     case (.text, .text), (.text, .varchar), (.varchar, .text), (.varchar, .varchar):

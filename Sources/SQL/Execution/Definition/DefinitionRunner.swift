@@ -25,6 +25,7 @@ final class DefinitionRunner {
   private(set) var given: (statement: PreparedStatement, parameters: [Datum])?
   /// What would go too, where somebody else decides about it.
   var gathered: [Dependent]?
+  var postponed: PostponedRewrite?
 
   init(_ session: SQLSession, _ sink: any ResultSink, _ text: String) {
     self.session = session
