@@ -38,12 +38,10 @@ extension DefinitionRunner {
       let value = try self.value(of: column, as: type, using, table, binder)
       let ignoresZone = try self.ignoresZone(of: column, table)
       let unchecked = type.domain == 0 ? value : try self.value(of: column, as: type.base, using, table, binder)
-      // Over a domain, a name may mean another function.
-      let meansSame = type.domain == column.type.domain || !computes(table) { $0.columnsUsed.contains(column.place) }
       changes.append(
         Retyping(
           name: name, column: column, type: type, value: try CompiledExpression(value.withoutPositions),
-          isWidening: meansSame && unchecked.isPlainCast(of: column, ignoresZone: ignoresZone)
+          isWidening: unchecked.isPlainCast(of: column, ignoresZone: ignoresZone)
             && type.widens(column.type, ignoresZone: ignoresZone),
           defaultValue: try defaultRetyped(column, to: type, binder)))
     }
