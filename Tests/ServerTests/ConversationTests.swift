@@ -445,6 +445,29 @@ import Wire
     #expect(!client.stream.isClosed)
   }
 
+  @Test(arguments: [
+    ("RELEASE s; SAVEPOINT t; ROLLBACK TO t", "row 1|2"), ("ROLLBACK TO s", "error ERROR 34000"),
+    ("CLOSE ALL", "error ERROR 34000"),
+    ("DEALLOCATE a; PREPARE a AS SELECT 3, 4", "row 3|4"), ("DEALLOCATE a; PREPARE a AS SELECT 3", "error ERROR 0A000"),
+    ("DECLARE p CURSOR FOR SELECT", "error ERROR 42P03"),
+    ("DO $$ DECLARE c refcursor = 'p'; BEGIN OPEN c FOR SELECT 1; END $$", "error ERROR 42P03"),
+  ])
+  func statementsComeBetweenBindAndExecute(_ between: String, _ expected: String) throws {
+    let client = try TestServer().client()
+    _ = try client.query("BEGIN; PREPARE a AS SELECT 1, 2; SAVEPOINT s")
+    _ = try client.say {
+      try $0.parse(ParseMessage(name: "", query: "EXECUTE a"))
+      try $0.bind(portal: "p", statement: "", parameters: [])
+      $0.sync()
+    }
+    var told = try client.query(between)
+    told += client.say {
+      $0.execute(portal: "p")
+      $0.sync()
+    }
+    #expect(told.first { $0.hasPrefix("row") || $0.hasPrefix("error") }?.hasPrefix(expected) == true, "\(told)")
+  }
+
   @Test func timersOfTwoLimitsDoNotPileUp() throws {
     let client = try TestServer().client(["statement_timeout": "30s", "idle_session_timeout": "2d"])
     for _ in 0..<10 {

@@ -333,7 +333,7 @@ extension Activation {
       name = cursor.declaration == nil ? session.freshCursorName() : cursor.variable.name
       store(cursor.slot, Value(evaluator.arena.copy(name)))
     }
-    guard session.cursors[name] == nil else {
+    guard !session.hasCursor(name) else {
       throw SQLError(.duplicateCursor, "cursor \"\(name)\" already in use")
     }
     let canScroll = isScrollable ?? cursor.declaration?.isScrollable ?? true

@@ -239,13 +239,31 @@ extension SQLSession {
         "bind message supplies \(parameters.count) parameters, but prepared statement requires \(statement.parameterTypes.count)"
       )
     }
-    guard portal.isEmpty || (portals[portal] == nil && cursors[portal] == nil) else {
+    guard portal.isEmpty || !hasCursor(portal) else {
       statementFailed()
       throw SQLError(.duplicateCursor, "cursor \"\(portal)\" already exists")
     }
     let bound = Portal(statement, parameters)
+    bound.depth = savepoints.count
+    if statement.borrowsColumns { bound.borrowedTypes = statement.columns?.map(\.type.id) }
     portals[portal] = bound
     return bound
+  }
+
+  /// Portals and cursors have their names in common.
+  func hasCursor(_ name: String) -> Bool { cursors[name] != nil || !name.isEmpty && portals[name] != nil }
+
+  /// CLOSE ALL, but for the portal that says so.
+  func closeCursors() {
+    cursors = [:]
+    portals.removeAll { !$0.isRunning && $0.rows?.isRunning != true }
+  }
+
+  /// Before a portal begins: what it names may be something else by now.
+  private func checkTypes(of portal: Portal) throws(SQLError) {
+    try portal.checkTypes()
+    guard let bound = portal.borrowedTypes, let now = portal.statement.statement.flatMap(utilityColumns) else { return }
+    guard bound == now.map(\.type.id) else { throw SQLError.resultTypeChanged }
   }
 
   /// The portal under `name`; a cursor of DECLARE is one.
@@ -270,8 +288,8 @@ extension SQLSession {
   package func execute(
     _ portal: Portal, maxRows: Int = 0, isPart: Bool = false, _ sink: any ResultSink
   ) throws(SQLError) -> Bool {
-    self.sink = sink
-    defer { self.sink = nil }
+    (self.sink, portal.isRunning) = (sink, true)
+    defer { (self.sink, portal.isRunning) = (nil, false) }
     startClock()
     return try attended { () throws(SQLError) in
       if portal.isComplete, portal.cursor == nil { return try executeAgain(portal, sink) }
@@ -282,7 +300,7 @@ extension SQLSession {
   private func move(
     _ portal: Portal, maxRows: Int, isPart: Bool, _ sink: any ResultSink
   ) throws(SQLError) -> Bool {
-    do throws(SQLError) { if portal.rows == nil { try portal.checkTypes() } } catch {
+    do throws(SQLError) { if portal.rows == nil { try checkTypes(of: portal) } } catch {
       statementFailed()
       throw error
     }

@@ -38,7 +38,7 @@ extension SQLSession {
     case .fetch(let fetch): return try self.fetch(fetch, sink)
     case .closeCursor(let name):
       guard let name else {
-        cursors = [:]
+        closeCursors()
         return "CLOSE CURSOR ALL"
       }
       guard cursors.removeValue(forKey: name.text) != nil || portals.remove(name.text) else {
@@ -180,7 +180,7 @@ extension SQLSession {
       stopFollowing()
       prepared = [:]
       forgetPlans()
-      cursors = [:]
+      closeCursors()
       currentValues = [:]
       lastSequence = nil
       try resetAll()
@@ -366,7 +366,7 @@ extension SQLSession {
     guard block != .none || declare.hold else {
       throw SQLError(.noActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks")
     }
-    guard cursors[declare.name.text] == nil else {
+    guard !hasCursor(declare.name.text) else {
       throw SQLError(
         .duplicateCursor, "cursor \"\(declare.name.text)\" already exists",
         position: place(declare.name.position))

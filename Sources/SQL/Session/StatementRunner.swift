@@ -313,8 +313,11 @@ package final class Portal {
   /// Those of `rows`: its statement may get others.
   var rowColumns: [ColumnDescription]?
   var position = 0
-  /// How many savepoints there were when the rows began.
+  /// How many savepoints there were when it was bound, then when the rows began.
   var depth = 0
+  /// Of FETCH and EXECUTE: the types of the rows when it was bound, by which the client reads them.
+  var borrowedTypes: [TypeID]?
+  var isRunning = false
   var tag = ""
   package var isComplete = false
   /// The cursor that moves along.
