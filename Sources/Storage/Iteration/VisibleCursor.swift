@@ -195,7 +195,7 @@ package final class VisibleCursor<Base: InternalCursor> {
       try passHidden()
       passLitter()
       try base.leaveKey()
-      try passOlderVersions()
+      if try !passOlderVersions() { _ = passDeletions() }
     }
     return false
   }
@@ -264,7 +264,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         break
       }
       // One by one until it has asked for a gap.
-      let more = !isNewer && passed >= gaps.patience ? unsafe base.passDeletions(before: upper?.bytes, at: snapshot) : 0
+      let more = passed >= gaps.patience ? passDeletions() : 0
       unsafe lastKey.assign(base.key)
       unsafe isSought = isNewer
       try passHidden()
@@ -275,8 +275,7 @@ package final class VisibleCursor<Base: InternalCursor> {
         unsafe try base.seek(lastKey.bytes, snapshot)
         continue
       }
-      // Four of those take as long as a step.
-      for _ in 0...more / 4 { passLitter() }
+      passLitter()
       try base.leaveKey()
       try passOlderVersions()
       passed += 1 + more
@@ -292,9 +291,19 @@ package final class VisibleCursor<Base: InternalCursor> {
     gaps.learn(from: start.array, to: unsafe end?.array ?? Array(base.key), .forward, at: snapshot)
   }
 
-  /// Passes the entries of the key that is decided.
-  @inline(__always)
-  private func passOlderVersions() throws(StorageError) {
+  /// From a deletion that decides its key to the last of those that come cheaply behind it; returns how many those are.
+  @inline(never)
+  private func passDeletions() -> Int {
+    guard base.isValid, base.kind != .put, base.version <= snapshot else { return 0 }
+    let passed = unsafe base.passDeletions(before: upper?.bytes, at: snapshot)
+    // So many take as long as a step.
+    for _ in 0..<passed / 256 { passLitter() }
+    return passed
+  }
+
+  /// Passes the entries of the key that is decided; false if there were none.
+  @inline(__always) @discardableResult
+  private func passOlderVersions() throws(StorageError) -> Bool {
     var steps = 0
     while base.isValid, unsafe lastKey.isEqual(base.key) {
       steps += 1
@@ -302,10 +311,11 @@ package final class VisibleCursor<Base: InternalCursor> {
       if steps > patience {
         unsafe try base.seek(lastKey.bytes, .zero)
         if base.isValid, unsafe lastKey.isEqual(base.key) { try base.next() }
-        return
+        break
       }
       try base.leaveKey()
     }
+    return steps > 0
   }
 
   // MARK: Many at once
@@ -405,7 +415,8 @@ package final class VisibleCursor<Base: InternalCursor> {
         settled = unsafe batch.count
         if batch.isFull { return unsafe state = .onEntry }
         try base.leaveKey()
-        try passOlderVersions()
+        // Deletions that hide something in another source have to be taken one by one.
+        if try !passOlderVersions(), settled == before { _ = passDeletions() }
         misses = settled == before ? misses &+ 1 : 0
         guard misses == patience, isNearHead else { continue }
         if settled == 0 {

@@ -149,10 +149,12 @@ package final class Memtable: @unchecked Sendable {
       let older = unsafe newest.version == version ? newest.older : leaf.record(index)
       // Readers need not look again: both records are of the same key, and the new one leads to all that they may want.
       unsafe leaf.setRecord(index, MemtableRecord.write(key, version, kind, value, older: older, into: arena))
+      // An update leaves alone the line that every reader of the leaf needs.
+      if unsafe kind == .delete || newest.kind == .delete { unsafe leaf.deleted.note(kind, version, at: index) }
     } else {
       let offset = unsafe MemtableRecord.write(key, version, kind, value, older: 0, into: arena)
       if count < NodeLayout.capacity {
-        unsafe leaf.insertKey(at: index, head, offset)
+        unsafe leaf.insertKey(at: index, head, offset, in: arena.base)
       } else {
         unsafe insertIntoFullLeaf(target, offset)
       }
@@ -240,7 +242,7 @@ package final class Memtable: @unchecked Sendable {
     let index = unsafe node.keys(before: target, orEqual: false, arena.base)
     // A split at the right end has put the entry in already.
     if unsafe index < count && node.record(index) == offset { return }
-    unsafe node.insertKey(at: index, target.head(node.skip), offset)
+    unsafe node.insertKey(at: index, target.head(node.skip), offset, in: arena.base)
   }
 
   /// Splits `node`, the child of `parent` at `place` (nil for the root), which has room for one more.
@@ -272,16 +274,17 @@ package final class Memtable: @unchecked Sendable {
       }
     }
     unsafe newNode.count = max(0, count - firstMoved)
-    if isLeaf && middle == count {
-      unsafe newNode.setKey(0, offset, newSkip, arena.base)
-      unsafe newNode.count = 1
-    }
+    unsafe newNode.deleted = node.deleted.dropFirst(middle)
+    unsafe newNode.neighbour = node.neighbour
+    if isLeaf && middle == count { unsafe newNode.insertKey(at: 0, target.head(newSkip), offset, in: arena.base) }
     if !isLeaf { for index in firstMoved...count { unsafe newNode.setChild(index - firstMoved, node.child(index)) } }
 
     if let parent = unsafe parent { unsafe parent.lock() }
     unsafe node.lock()
     unsafe node.highFence = separator
     unsafe node.count = middle
+    unsafe node.deleted = node.deleted.prefix(middle)
+    unsafe node.neighbour = right
     let low = unsafe node.lowFence
     let skip = commonPrefix(low, separator)
     if unsafe skip != node.skip {
@@ -410,9 +413,10 @@ extension MemtableNode {
 
   /// The whole change of a leaf that has room.
   @inline(__always)
-  fileprivate func insertKey(at index: Int, _ head: UInt64, _ record: UInt32) {
-    let count = unsafe self.count
+  fileprivate func insertKey(at index: Int, _ head: UInt64, _ record: UInt32, in base: UnsafeMutableRawPointer) {
+    let (count, entry) = unsafe (self.count, MemtableRecord(base, record))
     unsafe lock()
+    unsafe deleted.insert(entry.kind, entry.version, at: index)
     unsafe insertKey(at: index, head, record, count)
     unsafe self.count = count + 1
     unsafe unlock()

@@ -1,8 +1,8 @@
 package import Encoding
 internal import Synchronization
 
-/// A position in a memtable that survives concurrent inserts: it copies the leaf that it stands in, and finds the next
-/// one by the leaf's fence. An entry that is inserted after the cursor came near may or may not show; one that was there
+/// A position in a memtable that survives concurrent inserts: it copies the leaf that it stands in, and finds the one
+/// before by its fence. An entry that is inserted after the cursor came near may or may not show; one that was there
 /// when the cursor was made does.
 @safe
 package final class MemtableCursor: InternalCursor {
@@ -13,7 +13,10 @@ package final class MemtableCursor: InternalCursor {
   @exclusivity(unchecked) private var count = 0
   @exclusivity(unchecked) private var index = 0
   @exclusivity(unchecked) private var lowFence: UInt32 = 0
-  @exclusivity(unchecked) private var highFence: UInt32 = 0
+  @exclusivity(unchecked) private var neighbour: UInt32 = 0
+  @exclusivity(unchecked) private var deleted = DeletedKeys()
+  /// Deleted keys were passed unseen, and the next leaf's probably will be.
+  @exclusivity(unchecked) private var isPassing = false
   @exclusivity(unchecked) private var current: MemtableRecord
   /// Keeps `touchRecords` from being optimised away.
   @exclusivity(unchecked) private var touched: UInt64 = 0
@@ -56,25 +59,22 @@ package final class MemtableCursor: InternalCursor {
     while true {
       guard let (leaf, version) = unsafe tree.descend(target, leftmost: leftmost) else { continue }
       let before = unsafe leaf.keys(before: target, orEqual: false, tree.base)
-      let count = unsafe leaf.count
-      for index in 0..<count { unsafe records[index] = unsafe leaf.record(index) }
-      let low = unsafe leaf.lowFence
-      let high = unsafe leaf.highFence
-      guard unsafe leaf.isUnchanged(version) else { continue }
-      unsafe self.count = count
-      unsafe lowFence = low
-      unsafe highFence = high
-      return before
+      if unsafe copy(leaf, version) { return before }
     }
   }
 
+  /// False where the writer has changed it since `version`.
+  @inline(__always)
+  private func copy(_ leaf: MemtableNode, _ version: UInt64) -> Bool {
+    let count = unsafe leaf.count
+    unsafe (self.count, deleted, lowFence, neighbour) = unsafe (count, leaf.deleted, leaf.lowFence, leaf.neighbour)
+    for index in 0..<count { unsafe records[index] = unsafe leaf.record(index) }
+    return unsafe leaf.isUnchanged(version)
+  }
+
   private func seek(notBefore target: SeekTarget) {
-    var before = unsafe load(target, leftmost: false)
-    while unsafe before == count {
-      guard unsafe highFence != 0 else { return invalidate() }
-      before = unsafe load(SeekTarget(MemtableRecord(tree.base, highFence)), leftmost: false)
-    }
-    stand(at: before)
+    let before = unsafe load(target, leftmost: false)
+    if unsafe before < count { stand(at: before) } else { leaveLeaf() }
   }
 
   private func seek(before target: SeekTarget) {
@@ -146,8 +146,10 @@ package final class MemtableCursor: InternalCursor {
 
   /// To the first key of the next leaf.
   func leaveLeaf() {
-    guard unsafe highFence != 0 else { return invalidate() }
-    unsafe seek(notBefore: SeekTarget(MemtableRecord(tree.base, highFence)))
+    guard unsafe neighbour != 0 else { return invalidate() }
+    let leaf = unsafe tree.node(neighbour)
+    while unsafe !copy(leaf, leaf.stableVersion()) {}
+    stand(at: 0)
   }
 
   private func nextLeaf() {
@@ -161,25 +163,27 @@ package final class MemtableCursor: InternalCursor {
     touchRecords()
   }
 
+  /// The first place behind the current one whose key is not before `limit`, or the leaf's end.
+  @inline(__always)
+  private func end(before limit: UnsafeRawBufferPointer?) -> Int {
+    var (low, end) = unsafe (index &+ 1, count)
+    guard let limit = unsafe limit, unsafe !isBefore(records[end &- 1], limit) else { return end }
+    while low < end {
+      let middle = (low &+ end) >> 1
+      if unsafe isBefore(records[middle], limit) { low = middle &+ 1 } else { end = middle }
+    }
+    return end
+  }
+
+  @inline(__always)
+  private func isBefore(_ record: UInt32, _ limit: UnsafeRawBufferPointer) -> Bool {
+    unsafe compareKeys(MemtableRecord(tree.base, record).key, limit) < 0
+  }
+
   package func collect(
     into batch: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) -> Bool {
-    // Where the leaf's last key is before the limit, none needs to be compared with it.
-    var end = unsafe count
-    if let limit = unsafe limit {
-      let start = unsafe index
-      if unsafe compareKeys(MemtableRecord(tree.base, records[end &- 1]).key, limit) >= 0 {
-        var low = start &+ 1
-        while low < end {
-          let middle = (low &+ end) >> 1
-          if unsafe compareKeys(MemtableRecord(tree.base, records[middle]).key, limit) < 0 {
-            low = middle &+ 1
-          } else {
-            end = middle
-          }
-        }
-      }
-    }
+    let end = unsafe end(before: limit)
     var place = unsafe index
     var record = unsafe current
     while true {
@@ -191,23 +195,52 @@ package final class MemtableCursor: InternalCursor {
         return unsafe shown != nil
       }
       place &+= 1
+      if unsafe deleted.contains(place) {
+        place = min(end &- 1, unsafe place &+ deleted.run(from: place, at: snapshot))
+      }
       unsafe record = MemtableRecord(tree.base, records[place])
     }
   }
 
   package func passDeletions(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> Int {
-    let (start, base) = unsafe (index, tree.base)
-    let last = unsafe MemtableRecord(base, records[count &- 1])
-    let limit = unsafe limit.flatMap { unsafe compareKeys(last.key, $0) < 0 ? nil : $0 }
-    while unsafe index &+ 1 < count {
-      guard let next = unsafe MemtableRecord(base, records[index &+ 1]).newest(atMost: snapshot, base),
-        unsafe next.kind != .put
-      else { break }
-      if let limit = unsafe limit, unsafe compareKeys(next.key, limit) >= 0 { break }
-      unsafe index &+= 1
-      unsafe current = unsafe next
+    let start = unsafe index
+    guard unsafe start &+ 1 < count && deleted.contains(start &+ 1) else { return 0 }
+    if let limit = unsafe limit, unsafe !isBefore(records[start &+ 1], limit) { return 0 }
+    let end = unsafe end(before: limit)
+    var place = min(end &- 1, unsafe start &+ deleted.run(from: start &+ 1, at: snapshot))
+    while place &+ 1 < end, unsafe deletion(of: records[place &+ 1], at: snapshot) != nil { place &+= 1 }
+    let further = unsafe place &+ 1 == count ? deletedLeaves(before: limit, at: snapshot) : nil
+    // Under a snapshot that is ahead of the writer the key may have come back since its bit was read.
+    guard place > start, let last = unsafe deletion(of: further?.last ?? records[place], at: snapshot) else { return 0 }
+    if further == nil { unsafe index = place } else { unsafe seek(notBefore: SeekTarget(last)) }
+    unsafe (current, isPassing) = unsafe (last, true)
+    return place &- start &+ (further?.count ?? 0)
+  }
+
+  /// What decides the record's key in `snapshot`, if that is a deletion.
+  @inline(__always)
+  private func deletion(of record: UInt32, at snapshot: Version) -> MemtableRecord? {
+    let shown = unsafe MemtableRecord(tree.base, record).newest(atMost: snapshot, tree.base)
+    return unsafe shown?.kind == .delete ? shown : nil
+  }
+
+  /// The keys of the next leaves, as far as all of a leaf are deleted and before `limit`: their number, and the last.
+  private func deletedLeaves(before limit: UnsafeRawBufferPointer?, at snapshot: Version) -> (count: Int, last: UInt32)?
+  {
+    var (next, found): (UInt32, (count: Int, last: UInt32)?) = (unsafe neighbour, nil)
+    // Beyond that it is quicker to ask for a gap.
+    for _ in 0..<32 where next != 0 {
+      let leaf = unsafe tree.node(next)
+      let version = unsafe leaf.stableVersion()
+      let count = unsafe leaf.count
+      guard unsafe leaf.deleted.run(from: 0, at: snapshot) == count else { break }
+      let last = unsafe leaf.record(count &- 1)
+      next = unsafe leaf.neighbour
+      guard unsafe leaf.isUnchanged(version) else { break }
+      if let limit = unsafe limit, unsafe !isBefore(last, limit) { break }
+      found = ((found?.count ?? 0) &+ count, last)
     }
-    return unsafe index &- start
+    return found
   }
 
   package func collectBackward(
@@ -240,7 +273,10 @@ package final class MemtableCursor: InternalCursor {
   @inline(__always)
   private func touchRecords() {
     var sum: UInt64 = 0
-    for place in unsafe 0..<count { sum ^= unsafe arenaAddress(tree.base, records[place]).load(as: UInt64.self) }
-    unsafe touched = sum
+    let unseen = unsafe isPassing ? deleted : DeletedKeys()
+    for place in unsafe 0..<count where !unseen.contains(place) {
+      sum ^= unsafe arenaAddress(tree.base, records[place]).load(as: UInt64.self)
+    }
+    unsafe (touched, isPassing) = unsafe (sum, isPassing && deleted.bits != 0)
   }
 }

@@ -13,15 +13,19 @@ internal import Synchronization
 //   16      4     skip: how many first bytes all keys below have in common
 //   20      4     low fence: a record of the smallest key that belongs here, 0 = no bound
 //   24      4     high fence: a record of the smallest key that belongs to the right neighbour, 0 = no bound
-//   32      512   heads: for each key its eight bytes after the first `skip`, big endian, zero padded
-//   544     256   records: the newest entry of each key (leaf), or separators (inner)
-//   800     264   children, n + 1 of them (inner only)
+//   28      4     the right neighbour, 0 = none
+//   32      8     deleted: a bit for each key whose newest entry is a deletion (leaf)
+//   40      8     a version that none of those deletions is newer than
+//   48      512   heads: for each key its eight bytes after the first `skip`, big endian, zero padded
+//   560     256   records: the newest entry of each key (leaf), or separators (inner)
+//   816     272   children, n + 1 of them (inner only)
 //
 // 1. Keys ascend, and all lie in [low fence, high fence).
 // 2. The separator before a child is the child's low fence; in a leaf with a low fence the first key *is* that record's, for
 //    keys are never removed.
 // 3. Every slot below `count` holds a valid offset at any moment, also while the writer moves them: a reader may follow what it
 //    loads before it has validated it, and only then learns that it was elsewhere than it thought.
+// 4. A key's newest entry is replaced without a new version of the leaf. Its bit is set last, behind the version of the deletions.
 //
 // Common prefixes are left out of the heads because the keys of one table or index begin alike: what decides is behind.
 //
@@ -33,7 +37,7 @@ internal import Synchronization
 /// Where a node's parts are.
 enum NodeLayout {
   static let capacity = 64
-  static let heads = 32
+  static let heads = 48
   static let records = heads + 8 * capacity
   static let children = records + 4 * capacity
   static let leafSizeBytes = children
@@ -121,6 +125,22 @@ struct MemtableNode {
   @inline(__always) var highFence: UInt32 {
     get { unsafe address.atomic32(24).pointee.load(ordering: .acquiring) }
     nonmutating set { unsafe address.atomic32(24).pointee.store(newValue, ordering: .releasing) }
+  }
+
+  @inline(__always) var neighbour: UInt32 {
+    get { unsafe address.atomic32(28).pointee.load(ordering: .acquiring) }
+    nonmutating set { unsafe address.atomic32(28).pointee.store(newValue, ordering: .releasing) }
+  }
+
+  @inline(__always) var deleted: DeletedKeys {
+    get {
+      let bits = unsafe address.atomic64(32).pointee.load(ordering: .acquiring)
+      return DeletedKeys(bits: bits, newest: unsafe Version(address.atomic64(40).pointee.load(ordering: .relaxed)))
+    }
+    nonmutating set {
+      unsafe address.atomic64(40).pointee.store(newValue.newest.rawValue, ordering: .relaxed)
+      unsafe address.atomic64(32).pointee.store(newValue.bits, ordering: .releasing)
+    }
   }
 
   @inline(__always)
