@@ -202,6 +202,51 @@ import Testing
         == [100, revisions[0], revisions[99], 100])
   }
 
+  /// Each reads two of four keys, and writes both, one, three, or the two others.
+  @Test func swapsOfSeveralKeysRestOnWhatTheyHaveRead() async throws {
+    typealias Swap = (revision: Int, read: [String: Int], written: [String])
+    let (etcd, seed) = (try Gateway(), Dice.seed(.random(in: 1...1_000_000)))
+    var revisions: [String: Int] = [:]
+    for key in ["a", "b", "c", "d"] { revisions[Gateway.base64(key)] = try await etcd.put(key, "") }
+    let keys = revisions.keys.sorted()
+    let swaps = try await withThrowingTaskGroup(of: [Swap].self) { group in
+      for client in 0..<4 as Range<UInt64> {
+        group.addTask {
+          var (dice, swaps) = (Dice(seed: seed * 10 + client), [Swap]())
+          while swaps.count < 25 {
+            let first = dice.below(4)
+            let order = (0..<4).map { keys[(first + $0) % 4] }
+            var read: [String: Int] = [:]
+            for key in order[..<2] {
+              let pair = (try await etcd.ask("kv/range", ["key": key])["kvs"] as? [[String: String]])?.first
+              read[key] = Int(pair?["mod_revision"] ?? "")
+            }
+            let (written, margin) = (Array(order[dice.pick([0..<2, 0..<1, 0..<3, 2..<4])]), dice.below(6))
+            let comparisons = read.flatMap { key, revision in
+              [("EQUAL", revision), ("LESS", revision + margin)].map {
+                ["key": key, "target": "MOD", "result": $0, "mod_revision": "\($1)"]
+              }
+            }
+            let told = try await etcd.ask(
+              "kv/txn", ["compare": comparisons, "success": written.map { ["request_put": ["key": $0]] }])
+            guard told["succeeded"] != nil else { continue }
+            #expect(margin > 0 && (told["responses"] as? [Any])?.count == written.count, "SYNOD_SEED=\(seed)")
+            swaps.append((try Gateway.revision(told), read, written))
+          }
+          return swaps
+        }
+      }
+      return try await group.reduce([], +)
+    }
+    for swap in swaps.sorted(by: { $0.revision < $1.revision }) {
+      try #require(swap.read.allSatisfy { revisions[$0.key] == $0.value }, "SYNOD_SEED=\(seed)")
+      for key in swap.written { revisions[key] = swap.revision }
+    }
+    let count = Int64(swaps.reduce(4) { $0 + $1.written.count })
+    #expect(
+      try etcd.numbers("SELECT sum(version)::bigint, (SELECT count(*) FROM etcd.event) FROM etcd.kv") == [count, count])
+  }
+
   /// What a watch has told, line by line.
   private final class Heard: Sendable {
     private let text = Mutex("")

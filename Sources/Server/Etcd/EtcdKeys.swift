@@ -194,15 +194,20 @@ struct EtcdKeys {
   }
 
   /// Writes different keys, without a lease, by one statement; returns them as they are then.
-  mutating func put(_ puts: [EtcdPut]) async throws -> [EtcdPair] {
+  ///
+  /// - Parameter condition: a statement that may write none of them, and its further parameters.
+  mutating func put(_ puts: [EtcdPut], if condition: (text: String, expected: [EtcdValue])? = nil) async throws
+    -> [EtcdPair]
+  {
     // Who lock keys in one order do not wait for each other in a circle.
     let order = puts.indices.sorted { puts[$0].key.lexicographicallyPrecedes(puts[$1].key) }
     let done = try await session.run(
-      Self.manyPuts,
+      condition?.text ?? Self.manyPuts,
       [
         .keys(order.map { puts[$0].key }), .keys(order.map { puts[$0].value }), .keys(puts.map(\.key)),
         .integer(transaction), .integer(changes),
-      ])
+      ] + (condition?.expected ?? []))
+    if condition != nil, done.rows.isEmpty { return [] }
     changes += Int64(puts.count)
     guard done.rows.count == puts.count else {
       throw EtcdError(code: 2, message: "etcdserver: a trigger has left keys out")
@@ -215,6 +220,7 @@ struct EtcdKeys {
     switch shortcut {
     case .puts(let puts) where puts.count > 1: return try await put(puts)
     case .puts(let puts): return [try await put(puts[0])]
+    case .swaps(let puts, let text, let expected): return try await put(puts, if: (text, expected))
     case .swap(let put, let text, let expected):
       var statement = putting(text, put)
       statement.parameters += expected
@@ -254,8 +260,11 @@ struct EtcdKeys {
   static let heldRow = "SELECT $1, $2, 1, id FROM \(heldLease) held"
   private static let plainPut = text(ofPutting: plainRow)
   private static let heldPut = text(ofPutting: heldRow)
-  private static let manyPuts = text(
-    ofPutting: "SELECT *, 1, 0 FROM unnest($1, $2)", number: "$5 + array_position($3, key)")
+  private static let manyPuts = text(ofPuttingManyWhere: "true")
+
+  static func text(ofPuttingManyWhere condition: String) -> String {
+    text(ofPutting: "SELECT *, 1, 0 FROM unnest($1, $2) WHERE \(condition)", number: "$5 + array_position($3, key)")
+  }
 
   static func text(ofPutting row: String, number: String = "$5") -> String {
     text(

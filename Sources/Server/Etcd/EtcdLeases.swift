@@ -101,10 +101,10 @@ extension EtcdKeys {
       INSERT INTO etcd.lease (id, ttl, place, token) SELECT id, ttl, place, token FROM (
         SELECT id, ttl, place,
           synod_claim_lease('etcd/' || place::text, ttl * interval '1 second', 'lease ' || id::text) AS token
-        FROM unnest($1::bigint[], $2::bigint[]) WITH ORDINALITY AS wanted (id, ttl, number) JOIN chosen USING (number)
+        FROM unnest($1, $2) WITH ORDINALITY AS wanted (id, ttl, number) JOIN chosen USING (number)
         WHERE NOT EXISTS (SELECT FROM etcd.lease l WHERE l.place = chosen.place)) taken
       WHERE token IS NOT NULL ON CONFLICT DO NOTHING RETURNING id
-      """, [.array(tried.map(\.id)), .array(tried.map(\.seconds)), .integer(Int64(tried.count))])
+      """, [.integers(tried.map(\.id)), .integers(tried.map(\.seconds)), .integer(Int64(tried.count))])
     var granted = Set(made.rows.compactMap { made.integer($0, 0) })
     return wishes.map { granted.remove($0.id) != nil ? made.version ?? 0 : nil }
   }
@@ -115,8 +115,8 @@ extension EtcdKeys {
       """
       SELECT v, l.* FROM synod_snapshot_version() v LEFT JOIN (
         SELECT id, CASE WHEN synod_renew_lease('etcd/' || place::text, token) THEN ttl END
-        FROM etcd.lease WHERE id = ANY ($1::bigint[])) l ON true
-      """, [.array(leases)])
+        FROM etcd.lease WHERE id = ANY ($1)) l ON true
+      """, [.integers(leases)])
     var left: [Int64: Int64] = [:]
     for row in rows.rows { if let id = rows.integer(row, 1) { left[id] = rows.integer(row, 2) } }
     let revision = rows.integer(0, 0) ?? 0

@@ -5,7 +5,7 @@ struct EtcdRangeTable<Item: AnyObject> {
   private var lengths: [Int: Int] = [:]
 
   var isEmpty: Bool { byStem.isEmpty }
-  var all: [Item] { byStem.values.flatMap(\.values) }
+  var all: [Item] { byStem.values.flatMap { $0.values } }
 
   mutating func add(_ item: Item, for range: EtcdRange) {
     let stem = range.stem

@@ -11,9 +11,8 @@ enum EtcdValue: Sendable {
   case text(String)
   /// `bytea[]`.
   case keys([[UInt8]])
-
-  /// Numbers, for a parameter that is cast to `bigint[]`.
-  static func array(_ numbers: [Int64]) -> Self { .text("{" + numbers.map(String.init).joined(separator: ",") + "}") }
+  /// `bigint[]`.
+  case integers([Int64])
 
   fileprivate var type: UInt32 {
     switch self {
@@ -21,6 +20,7 @@ enum EtcdValue: Sendable {
     case .integer: 20
     case .text: 25
     case .keys: 1001
+    case .integers: 1016
     }
   }
 
@@ -29,17 +29,18 @@ enum EtcdValue: Sendable {
     case .bytes(let bytes): bytes
     case .text(let text): Array(text.utf8)
     case .integer(let value): unsafe withUnsafeBytes(of: value.bigEndian) { unsafe Array($0) }
-    case .keys(let keys): Self.content(keys)
+    case .keys(let keys): Self.content(keys, ofType: 17)
+    case .integers(let numbers): Self.content(numbers.map { Self.integer($0).content }, ofType: 20)
     }
   }
 
-  private static func content(_ keys: [[UInt8]]) -> [UInt8] {
-    var writer = ByteWriter(capacity: keys.reduce(20) { $0 + 4 + $1.count })
+  private static func content(_ elements: [[UInt8]], ofType type: Int) -> [UInt8] {
+    var writer = ByteWriter(capacity: elements.reduce(20) { $0 + 4 + $1.count })
     // One dimension, no nulls, the elements' type, their number, the first subscript.
-    for word in [1, 0, 17, keys.count, 1] { writer.append(bigEndian: Int32(word)) }
-    for key in keys {
-      writer.append(bigEndian: Int32(key.count))
-      writer.append(key)
+    for word in [1, 0, type, elements.count, 1] { writer.append(bigEndian: Int32(word)) }
+    for element in elements {
+      writer.append(bigEndian: Int32(element.count))
+      writer.append(element)
     }
     return writer.bytes
   }

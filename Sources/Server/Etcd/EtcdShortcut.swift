@@ -1,9 +1,11 @@
-/// A request that is a single statement where it succeeds, since it looks at one key at most, which that statement locks. Kubernetes' are such.
+/// A request that is a single statement where it succeeds, which locks the keys that it looks at. Kubernetes' are such.
 enum EtcdShortcut {
   /// One, or different keys without leases.
   case puts([EtcdPut])
   /// The parameters of the text are those of a put, then what is expected, if the key is to be there, and the key if it is another.
   case swap(EtcdPut, text: String, expected: [EtcdValue])
+  /// Puts as above, if keys have certain revisions. Those keys and revisions are the parameters behind those of the puts.
+  case swaps([EtcdPut], text: String, expected: [EtcdValue])
   /// The parameters of the condition are the key, then what is expected.
   case deletion([UInt8], condition: String, expected: [EtcdValue])
 
@@ -33,6 +35,18 @@ enum EtcdShortcut {
     }
   }
 
+  private static let manyChanges = text(ofSwapsFor: "NO KEY UPDATE")
+  private static let manyGuarded = text(ofSwapsFor: "SHARE")
+
+  private static func text(ofSwapsFor lock: String) -> String {
+    EtcdKeys.text(
+      ofPuttingManyWhere: """
+        cardinality($6) = (SELECT count(*) FROM (
+          SELECT FROM etcd.kv
+          WHERE key = ANY ($6) AND synod_version = ($7)[array_position($6, key)] FOR \(lock)) held)
+        """)
+  }
+
   /// - Parameter request: a Put, a DeleteRange or a Txn.
   static func of(_ request: EtcdMessage) -> Self? {
     if request.type === EtcdMessageType.putRequest { return request.plainPut.map { .puts([$0]) } }
@@ -41,11 +55,38 @@ enum EtcdShortcut {
     }
     let (comparisons, operations) = (request.messages("compare"), request.messages("success"))
     guard (1...EtcdKeys.greatestOperationCount).contains(operations.count) else { return nil }
-    if comparisons.isEmpty, case let puts = EtcdMessage.plainPuts(operations[...]), puts.count == operations.count {
-      return Set(puts.map(\.key)).count == puts.count ? .puts(puts) : nil
+    if comparisons.count == 1, operations.count == 1, operations[0].fields.count == 1 {
+      return of(operations[0], if: comparisons[0])
     }
-    guard comparisons.count == 1, operations.count == 1, operations[0].fields.count == 1 else { return nil }
-    return of(operations[0], if: comparisons[0])
+    let puts = EtcdMessage.plainPuts(operations[...])
+    let written = Set(puts.map(\.key))
+    guard written.count == operations.count else { return nil }
+    guard !comparisons.isEmpty else { return .puts(puts) }
+    guard let known = revisions(meeting: comparisons) else { return nil }
+    // One strength for all: who shares a key that he then writes meets others in a deadlock, who takes one that he only reads
+    // holds them up.
+    let changedCount = known.count { written.contains($0.key) }
+    guard changedCount == 0 || changedCount == known.count else { return nil }
+    return .swaps(
+      puts, text: changedCount == 0 ? manyGuarded : manyChanges,
+      expected: [.keys(known.map(\.key)), .integers(known.map(\.value))])
+  }
+
+  /// In the order of the keys. Nil unless each is said to have one revision, and perhaps less than another, as the transactional
+  /// memory of etcd's clients says of what it has read.
+  private static func revisions(meeting comparisons: [EtcdMessage]) -> [(key: [UInt8], value: Int64)]? {
+    guard comparisons.count <= EtcdKeys.greatestOperationCount else { return nil }
+    var revisions: [[UInt8]: Int64] = [:]
+    for comparison in comparisons {
+      guard comparison.choice("target") == "MOD", let key = comparison.onlyKey else { return nil }
+      let number = comparison.comparedNumber
+      switch (comparison.choice("result"), revisions[key]) {
+      case ("EQUAL", nil) where number > 0: revisions[key] = number
+      case ("LESS", let known?) where known < number: break
+      default: return nil
+      }
+    }
+    return revisions.sorted { $0.key.lexicographicallyPrecedes($1.key) }
   }
 
   private static func of(_ operation: EtcdMessage, if comparison: EtcdMessage) -> Self? {
@@ -68,8 +109,11 @@ enum EtcdShortcut {
   func answer(to request: EtcdMessage, at revision: Int64) -> EtcdGateway.Fields {
     if request.type === EtcdMessageType.putRequest { return [] }
     var (part, count): (EtcdKeys.Part, Int) = (EtcdKeys.putPart, 1)
-    if case .puts(let puts) = self { count = puts.count }
-    if case .deletion = self { part = ("response_delete_range", .deleteResponse, { _ in [("deleted", .integer(1))] }) }
+    switch self {
+    case .puts(let puts), .swaps(let puts, _, _): count = puts.count
+    case .deletion: part = ("response_delete_range", .deleteResponse, { _ in [("deleted", .integer(1))] })
+    case .swap: break
+    }
     if request.type === EtcdMessageType.deleteRequest { return part.answer(revision) }
     let response = EtcdMessage.Value.encoded(EtcdKeys.response(part, at: revision).protobuf)
     return [("succeeded", .bool(true)), ("responses", .list(Array(repeating: response, count: count)))]
