@@ -29,9 +29,9 @@ struct CatalogLocks {
   /// What `changes` of a catalog touch.
   init(_ changes: CatalogChanges, over catalog: CatalogSnapshot) {
     for (id, record) in changes.records {
-      let old = catalog.records[id]
-      add(from: old, to: record)
-      if let record, record != old { add(record.named.without(old?.named), catalog) }
+      let old = catalog.records.entries[id]
+      add(from: old?.record, to: record)
+      if let record, record != old?.record { add(record.written.named.without(old?.named), catalog) }
     }
     for (key, text) in changes.comments where text != nil || catalog.comments[key] != nil {
       add(KeySpace.comment(key.object, key.subobject), .update)

@@ -262,7 +262,7 @@ package final class TableDescriptor: Sendable {
     live = record.columns.filter { !$0.isDropped }
     livePlaces = live.map(\.place)
     uniquePlaces = indexes.filter { $0.isUnique && $0.predicate == nil && $0.keys.count == 1 }
-      .compactMap(\.keys[0].column).map { $0 - 1 }
+      .compactMap { index in index.keys[0].column.map { $0 - 1 } }
   }
 
   package var record: TableRecord {

@@ -9,10 +9,12 @@ package struct CatalogRecords: Sendable {
     let record: CatalogRecord
     /// As it is stored: who reads the catalog again decodes only what differs.
     let bytes: [UInt8]
+    let named: NamedObjects
 
     init(_ record: CatalogRecord, bytes: [UInt8]? = nil) {
       self.record = record
-      self.bytes = bytes ?? record.encoded()
+      let written = record.written
+      (self.bytes, named) = (bytes ?? written.bytes, written.named)
     }
   }
 
@@ -66,6 +68,7 @@ package struct CatalogRecords: Sendable {
       guard old !== new, old?.bytes != new?.bytes || old?.record != new?.record else { continue }
       steps.append(Step(id: id, old: old, new: new))
       entries[id] = new
+      if let old, let new, old.named == new.named, Self.names(in: old.record) == Self.names(in: new.record) { continue }
       let (before, after) = (Self.mentions(old), Self.mentions(new))
       for mention in before.symmetricDifference(after) where mention != .object(id) {
         namers.change(mention) { ids in
@@ -79,20 +82,23 @@ package struct CatalogRecords: Sendable {
   }
 
   private static func mentions(_ entry: Entry?) -> Set<Mention> {
-    guard let record = entry?.record else { return [] }
-    let named = record.named
+    guard let record = entry?.record, let named = entry?.named else { return [] }
     var all = Set(named.objects.lazy.map(Mention.object))
     all.formUnion(named.names.lazy.map(Mention.word))
     for type in named.types {
       if type.domain != 0 { all.insert(.object(ObjectID(type.domain & ~1))) }
       if let defined = type.id.defined { all.insert(.object(ObjectID(defined.rawValue))) }
     }
+    return all.union(names(in: record).lazy.map(Mention.name))
+  }
+
+  private static func names(in record: CatalogRecord) -> [String] {
     var names = [record.name]
     switch record {
     case .table(let table): names += table.checks.map(\.name) + table.foreignKeys.map(\.name)
     case .type(let type): names += (type.domain?.checks.map(\.name) ?? []) + (type.multirange.map { [$0] } ?? [])
     default: break
     }
-    return all.union(names.lazy.map(Mention.name))
+    return names
   }
 }

@@ -95,11 +95,12 @@ package final class CatalogSnapshot: Sendable {
     relations.follow(steps, records)
     (self.records, self.relations) = (records, relations)
 
+    let listed = steps.filter { ![.table, .index].contains(($0.new ?? $0.old)?.record.kind) }
     /// One kind's objects by their numbers; nil where the steps leave them as they are.
     func changed<T>(
       _ known: @autoclosure () -> [T]?, _ id: (T) -> ObjectID, _ pick: (CatalogRecord) -> T?
     ) -> [T]? {
-      let own = steps.filter { $0.records.contains { pick($0) != nil } }
+      let own = listed.filter { $0.records.contains { pick($0) != nil } }
       if own.isEmpty { return nil }
       let ids = Set(own.map(\.id))
       let kept = (known() ?? []).filter { !ids.contains(id($0)) }

@@ -1,9 +1,10 @@
+internal import Encoding
 internal import Syntax
 internal import Values
 
 extension CatalogRecord {
-  /// What the record names.
-  var named: NamedObjects {
+  /// The record's bytes, and what it names.
+  var written: (bytes: [UInt8], named: NamedObjects) {
     var writer = CatalogWriter()
     writer.named = NamedObjects()
     write(to: &writer)
@@ -19,12 +20,12 @@ extension CatalogRecord {
       }
     default: break
     }
-    return named
+    return (writer.writer.bytes, named)
   }
 }
 
 /// The objects that a record names, as its writer comes by them.
-struct NamedObjects {
+struct NamedObjects: Equatable {
   /// Not all of them are numbers of records.
   var objects: Set<ObjectID> = []
   var types: Set<SQLType> = []

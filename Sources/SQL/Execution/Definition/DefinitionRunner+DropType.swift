@@ -69,7 +69,7 @@ extension DefinitionRunner {
 
   func uses(of type: TypeDescriptor) throws(SQLError) -> [TypeUse] {
     let catalog = try catalog()
-    let name = shown(type)
+    lazy var name = shown(type)
     var uses: [TypeUse] = []
     let near = catalog.naming(type)
     for table in near.tables where table.materialized == nil { uses += try self.uses(of: type, in: table) }
@@ -110,7 +110,7 @@ extension DefinitionRunner {
   }
 
   private func uses(of type: TypeDescriptor, in table: TableDescriptor) throws(SQLError) -> [TypeUse] {
-    let name = shown(type)
+    lazy var name = shown(type)
     var uses: [TypeUse] = []
     for column in table.live {
       let isOfType = type.isType(of: column.type)

@@ -171,14 +171,17 @@ extension DefinitionRunner {
     let catalog = try catalog()
     // A type is no dependency of a policy.
     let near = catalog.type(object).map(catalog.naming) ?? catalog.naming(object)
-    var records = try records(of: near) { (stored, site) throws(SQLError) in
-      guard case .policy(let id) = site, let (tree, binder) = try read(stored, at: site) else { return stored }
-      // Those of earlier builds have plain names.
-      let whole = binder.writtenOut(tree)
-      let reader = ("policy", "a policy on table \(try table(id).name)", catalog.storedPath)
-      guard let (again, noted) = try read(StoredExpression(whole), at: site) else { return stored }
-      return StoredExpression(noted.writtenOut(again).changed(by: try change(reader, noted.meanings ?? Meanings())))
-    }
+    var records =
+      try near.rowSecurity.isEmpty
+      ? []
+      : records(of: near) { (stored, site) throws(SQLError) in
+        guard case .policy(let id) = site, let (tree, binder) = try read(stored, at: site) else { return stored }
+        // Those of earlier builds have plain names.
+        let whole = binder.writtenOut(tree)
+        let reader = ("policy", "a policy on table \(try table(id).name)", catalog.storedPath)
+        guard let (again, noted) = try read(StoredExpression(whole), at: site) else { return stored }
+        return StoredExpression(noted.writtenOut(again).changed(by: try change(reader, noted.meanings ?? Meanings())))
+      }
     // Nor of a view, where only the cast of a constant names it, or the function that makes ranges.
     let word = catalog.type(object).map { String($0.name.prefix { $0 != "\"" }) }
     for view in (word == nil ? near : catalog.everything).queries

@@ -47,7 +47,7 @@ extension DefinitionRunner {
     }
     for table in objects.tables {
       var record = table.record
-      for column in table.live {
+      for column in table.live where column.defaultValue != nil || column.generated != nil {
         try visit(&record.columns[column.place].defaultValue, .value(column.type))
         try visit(&record.columns[column.place].generated, .generated(column.type, table: table.id))
       }
