@@ -449,6 +449,7 @@ import Wire
     ("RELEASE s; SAVEPOINT t; ROLLBACK TO t", "row 1|2"), ("ROLLBACK TO s", "error ERROR 34000"),
     ("CLOSE ALL", "error ERROR 34000"),
     ("DEALLOCATE a; PREPARE a AS SELECT 3, 4", "row 3|4"), ("DEALLOCATE a; PREPARE a AS SELECT 3", "error ERROR 0A000"),
+    ("DO $$ DECLARE c refcursor = 'p'; BEGIN CLOSE c; END $$", "error ERROR 34000"),
     ("DECLARE p CURSOR FOR SELECT", "error ERROR 42P03"),
     ("DO $$ DECLARE c refcursor = 'p'; BEGIN OPEN c FOR SELECT 1; END $$", "error ERROR 42P03"),
   ])
@@ -466,6 +467,48 @@ import Wire
       $0.sync()
     }
     #expect(told.first { $0.hasPrefix("row") || $0.hasPrefix("error") }?.hasPrefix(expected) == true, "\(told)")
+  }
+
+  @Test(arguments: [
+    ("CLOSE p", "", "error ERROR 24000"),
+    ("DO $$ DECLARE c refcursor = 'p'; BEGIN CLOSE c; END $$", "", "error ERROR 24000"),
+    ("SELECT skip()", "", "error ERROR 55000"),
+    ("VALUES (1), (2), (3)", "SELECT skip(), skip()", "row 3"),
+  ])
+  func statementsReachPortalsByTheirNames(_ query: String, _ between: String, _ expected: String) throws {
+    let client = try TestServer().client()
+    _ = try client.query(
+      "BEGIN; CREATE FUNCTION skip() RETURNS void LANGUAGE plpgsql AS $$ BEGIN EXECUTE 'MOVE p'; END $$")
+    _ = try client.say {
+      try $0.parse(ParseMessage(name: "s", query: query))
+      try $0.bind(portal: "p", statement: "s", parameters: [])
+      $0.sync()
+    }
+    _ = try client.query(between)
+    let told = client.say {
+      $0.execute(portal: "p")
+      $0.sync()
+    }
+    #expect(told.first?.hasPrefix(expected) == true, "\(told)")
+  }
+
+  @Test(arguments: [("SELECT 1", true, true), ("SET work_mem = 100", false, true), ("ROLLBACK", false, false)])
+  func anAbortedTransactionRefusesEarly(_ query: String, describing: Bool, binding: Bool) throws {
+    let client = try TestServer().client()
+    _ = try client.say {
+      try $0.parse(ParseMessage(name: "s", query: query))
+      $0.sync()
+    }
+    _ = try client.query("BEGIN; SELECT 1 / 0")
+    let described = client.say {
+      $0.describe(.statement("s"))
+      $0.sync()
+    }
+    let bound = try client.say {
+      try $0.bind(portal: "", statement: "s", parameters: [])
+      $0.sync()
+    }
+    #expect([described, bound].map { $0.first?.hasPrefix("error ERROR 25P02") } == [describing, binding])
   }
 
   @Test func timersOfTwoLimitsDoNotPileUp() throws {

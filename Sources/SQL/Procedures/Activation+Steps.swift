@@ -81,12 +81,7 @@ extension Activation {
     case .open(let cursor, let source, let arguments, let isScrollable):
       try open(cursor, source, arguments, isScrollable: isScrollable)
     case .fetch(let cursor, let direction, let into): try fetch(cursor, direction, into)
-    case .close(let cursor):
-      let name = try self.name(of: cursor)
-      guard session.cursors[name]?.rows.isRunning != true else {
-        throw SQLError(SQLState(rawValue: "24000"), "cannot drop active portal \"\(name)\"")
-      }
-      guard session.cursors.removeValue(forKey: name) != nil else { throw SQLSession.noCursor(Syntax.Name(name)) }
+    case .close(let cursor): try session.closeCursor(Syntax.Name(try name(of: cursor)))
     case .end(let commits, let chains):
       try session.terminate(commits: commits, chains: chains)
     }

@@ -22,6 +22,10 @@ indirect enum ConflictCause: Hashable, Sendable {
 }
 
 extension SQLError {
+  package static var transactionAborted: SQLError {
+    SQLError(.failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+  }
+
   /// The error as PostgreSQL would report it.
   @inline(never)
   package init(_ error: TransactionError) {
@@ -49,9 +53,7 @@ extension SQLError {
     case .cancelled: self = SQLError.interruption(StopSignal.current)
     case .notActive(let state):
       switch state {
-      case .failed:
-        self.init(
-          .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+      case .failed: self = .transactionAborted
       default: self.init(.noActiveTransaction, "there is no transaction in progress")
       }
     case .tooLarge(let what, let size, let limit):

@@ -81,8 +81,7 @@ extension SQLSession {
     let start = keepsFigures ? monotonicNanoseconds() : 0
     do throws(SQLError) {
       if block == .failed, !SQLSession.endsBlock(statement) {
-        throw SQLError(
-          .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+        throw SQLError.transactionAborted
       }
       if case .transaction(let control) = statement,
         try self.control(control, prepared, sink, isPart: isPart, mayDefer: mayDefer)

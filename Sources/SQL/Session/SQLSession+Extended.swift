@@ -41,8 +41,7 @@ extension SQLSession {
       if block == .failed {
         let parsed = try SQLParser.parseStatement(text, escapes: settings.frequent.escapesStrings)
         guard let statement = parsed?.statement, case .transaction = statement else {
-          throw SQLError(
-            .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+          throw SQLError.transactionAborted
         }
       }
       guard name.isEmpty || prepared[name] == nil else {
@@ -80,8 +79,7 @@ extension SQLSession {
       let arguments: [Datum]
       do throws(SQLError) {
         guard self.block != .failed else {
-          throw SQLError(
-            .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+          throw SQLError.transactionAborted
         }
         guard let (name, types) = self.signature(of: function) else {
           throw SQLError(.undefinedFunction, "function with OID \(function) does not exist")
@@ -239,6 +237,7 @@ extension SQLSession {
         "bind message supplies \(parameters.count) parameters, but prepared statement requires \(statement.parameterTypes.count)"
       )
     }
+    if block == .failed, statement.statement.map(SQLSession.endsBlock) != true { throw SQLError.transactionAborted }
     guard portal.isEmpty || !hasCursor(portal) else {
       statementFailed()
       throw SQLError(.duplicateCursor, "cursor \"\(portal)\" already exists")
@@ -252,6 +251,16 @@ extension SQLSession {
 
   /// Portals and cursors have their names in common.
   func hasCursor(_ name: String) -> Bool { cursors[name] != nil || !name.isEmpty && portals[name] != nil }
+
+  /// - Throws: 34000; 24000 where that would end the statement that says so.
+  func closeCursor(_ name: Syntax.Name) throws(SQLError) {
+    guard hasCursor(name.text) else { throw SQLSession.noCursor(name) }
+    let (cursor, portal) = (cursors[name.text], name.text.isEmpty ? nil : portals[name.text])
+    guard portal?.isRunning != true, (cursor?.rows ?? portal?.rows)?.isRunning != true else {
+      throw SQLError(SQLState(rawValue: "24000"), "cannot drop active portal \"\(name.text)\"")
+    }
+    if cursor == nil { closePortal(name.text) } else { cursors[name.text] = nil }
+  }
 
   /// CLOSE ALL, but for the portal that says so.
   func closeCursors() {
@@ -310,8 +319,7 @@ extension SQLSession {
       return true
     }
     if block == .failed, portal.rows != nil {
-      throw SQLError(
-        .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+      throw SQLError.transactionAborted
     }
     if portal.rows == nil { try begin(portal, isPart: isPart, sink) }
     guard let rows = portal.rows else { return true }

@@ -294,8 +294,7 @@ final class SessionNames: ObjectNames, @unchecked Sendable {
     }
     if session.transaction != nil { return try oid(named: text, kind, session) }
     guard session.block != .failed else {
-      throw SQLError(
-        .failedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+      throw SQLError.transactionAborted
     }
     // The value of a parameter is read before its statement has a transaction.
     var found: UInt32 = 0

@@ -257,12 +257,19 @@ extension Connection {
     switch target {
     case .statement(let name):
       let statement = try session.statement(name)
+      try requireDescribable(statement.columns)
       wire.output.parameterDescription(statement.parameterTypes.map(\.id.rawValue))
       describe(statement.columns, [])
     case .portal(let name):
       let portal = try session.portal(name)
+      try requireDescribable(portal.columns)
       describe(portal.columns, portal.resultFormats)
     }
+  }
+
+  /// What has no rows is described even in an aborted transaction: drivers describe their ROLLBACK, too.
+  private func requireDescribable(_ columns: [ColumnDescription]?) throws(SQLError) {
+    if columns != nil, session.status == .failed { throw SQLError.transactionAborted }
   }
 
   private func describe(_ columns: [ColumnDescription]?, _ formats: [Bool]) {
