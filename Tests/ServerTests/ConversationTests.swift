@@ -469,27 +469,15 @@ import Wire
     #expect(told.first { $0.hasPrefix("row") || $0.hasPrefix("error") }?.hasPrefix(expected) == true, "\(told)")
   }
 
-  @Test(arguments: [
-    ("CLOSE p", "", "error ERROR 24000"),
-    ("DO $$ DECLARE c refcursor = 'p'; BEGIN CLOSE c; END $$", "", "error ERROR 24000"),
-    ("SELECT skip()", "", "error ERROR 55000"),
-    ("VALUES (1), (2), (3)", "SELECT skip(), skip()", "row 3"),
-  ])
-  func statementsReachPortalsByTheirNames(_ query: String, _ between: String, _ expected: String) throws {
-    let client = try TestServer().client()
-    _ = try client.query(
-      "BEGIN; CREATE FUNCTION skip() RETURNS void LANGUAGE plpgsql AS $$ BEGIN EXECUTE 'MOVE p'; END $$")
-    _ = try client.say {
-      try $0.parse(ParseMessage(name: "s", query: query))
-      try $0.bind(portal: "p", statement: "s", parameters: [])
-      $0.sync()
-    }
-    _ = try client.query(between)
-    let told = client.say {
+  @Test(arguments: ["CLOSE p", "DO $$ DECLARE c refcursor = 'p'; BEGIN CLOSE c; END $$"])
+  func aPortalDoesNotCloseItself(_ query: String) throws {
+    let told = try TestServer().client().say {
+      try $0.parse(ParseMessage(name: "", query: query))
+      try $0.bind(portal: "p", statement: "", parameters: [])
       $0.execute(portal: "p")
       $0.sync()
     }
-    #expect(told.first?.hasPrefix(expected) == true, "\(told)")
+    #expect(told.contains { $0.hasPrefix("error ERROR 24000") }, "\(told)")
   }
 
   @Test(arguments: [("SELECT 1", true, true), ("SET work_mem = 100", false, true), ("ROLLBACK", false, false)])

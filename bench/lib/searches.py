@@ -1,11 +1,14 @@
-"""One table with an index of each kind, for statements/searches.sql; the servers make its rows themselves."""
+"""An index of each kind, for statements/searches.sql; the servers make the rows themselves."""
 
 SCHEMA = """
 CREATE EXTENSION IF NOT EXISTS pg_trgm;
 CREATE EXTENSION IF NOT EXISTS citext;
 CREATE EXTENSION IF NOT EXISTS ltree;
 CREATE EXTENSION IF NOT EXISTS btree_gin;
-DROP TABLE IF EXISTS sought;
+CREATE EXTENSION IF NOT EXISTS btree_gist;
+DROP TABLE IF EXISTS sought, booked;
+CREATE TABLE booked (id int PRIMARY KEY, room int, during int4range, EXCLUDE USING gist (room WITH =, during WITH &&));
+INSERT INTO booked SELECT i, i % 10, int4range(i, i + 8 + i % 3) FROM generate_series(1, 20000) i;
 CREATE TABLE sought (
   id int PRIMARY KEY, tenant int, made timestamp, day date, score real, closed timestamp, code text, mail citext,
   name text, tags int[], place point, zone box, network cidr, path ltree, price numrange);

@@ -198,3 +198,13 @@ SELECT * FROM (SELECT guest, count(*) FROM visit GROUP BY 1 ORDER BY 1 OFFSET 0)
 
 -- 54 what differs between two tables with one key
 SELECT count(*) FROM visit v FULL JOIN visit w USING (id) WHERE v.code IS DISTINCT FROM w.code;
+
+-- 55 where a running total passes a bound
+SELECT sum(x.id) FROM generate_series(1, 50) i, LATERAL (
+  SELECT id FROM (SELECT id, sum(spent) OVER (ORDER BY id) total FROM visit WHERE id > i) t WHERE total > 20000 ORDER BY id LIMIT 1) x;
+
+-- 56 the first page of a centred average
+SELECT id, avg(spent) OVER (ORDER BY id ROWS BETWEEN 3 PRECEDING AND 3 FOLLOWING) FROM visit ORDER BY id LIMIT 200;
+
+-- 57 a running total of all rows
+SELECT max(total), max(code) FROM (SELECT code, sum(spent) OVER (ORDER BY id) total FROM visit) t;

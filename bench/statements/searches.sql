@@ -73,3 +73,14 @@ FROM generate_series(1, 20) i;
 -- 18 ranges of decimals that hold a number
 SELECT sum((SELECT count(*) FROM sought WHERE price @> i * 10.1))
 FROM generate_series(1, 200) i;
+
+-- 19 ranges that touch another
+SELECT sum((SELECT count(*) FROM sought WHERE price -|- numrange(i * 10, i * 10 + 5)))
+FROM generate_series(1, 100) i;
+
+-- 20 what is booked at a time, in any room
+SELECT sum((SELECT count(*) FROM booked WHERE during @> i * 90))
+FROM generate_series(1, 200) i;
+
+-- 21 bookings back to back
+SELECT count(*) FROM booked a JOIN booked b ON b.room = a.room AND b.during -|- a.during WHERE a.id <= 500;

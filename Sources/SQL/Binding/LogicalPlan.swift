@@ -183,8 +183,6 @@ package struct WindowNode: Sendable {
   package var order: [SortKey]
   package var frame: Frame
   package var items: [Item]
-  /// Planned, where only the first rows may be wanted: how many rows behind its peers a row's values depend on.
-  package var lookahead: Int?
 }
 
 package struct SetOperationNode: Sendable {

@@ -42,7 +42,6 @@ final class KeyBounds {
   private let upper: End?
   private let otherEnds: [(end: End, isLower: Bool)]
   private let skipsNulls: Bool
-  private let overlapped: CompiledExpression?
   /// What an interval is made of: the equal columns, and what comes after them at either end.
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var start = ByteBuffer(capacity: 32)
@@ -73,11 +72,7 @@ final class KeyBounds {
     upper = try path.upper.map { (b) throws(SQLError) in try End(b) }
     otherEnds = try path.otherEnds.map { (other) throws(SQLError) in (try End(other.bound), other.isLower) }
     skipsNulls = path.skipsNulls
-    overlapped = try path.overlapped.map { (value) throws(SQLError) in try CompiledExpression(value) }
   }
-
-  /// What the keys of the last intervals begin with, where each equality has one value.
-  var equalPrefix: [UInt8] { unsafe key.array }
 
   private enum Fit { case fits, below, above }
   private static func fit(_ value: Value, _ column: KeyColumn) -> Fit {
@@ -146,11 +141,6 @@ final class KeyBounds {
   private func findEnds(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
     unsafe start.removeAll()
     unsafe end.removeAll()
-    if let overlapped {
-      let (value, column) = (try overlapped.value(frame, &context), columns[equal.count])
-      guard !value.isNull else { return false }
-      return unsafe try RangeKeys.interval(value, isRange: overlapped.type.id == column.type.id, column, &start, &end)
-    }
     guard lower != nil || upper != nil || skipsNulls, equal.count < columns.count else {
       unsafe end.append(KeyCodec.afterAll)
       return true

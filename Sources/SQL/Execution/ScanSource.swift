@@ -471,10 +471,12 @@ final class IndexScanSource: TableSource {
   /// Of the entries that it was last tried on.
   private var passedInARow = 0
   private let entries: EntryDecoder
+  private let overlaps: OverlapSearch?
 
   override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
     entryFilter = try plan.entryFilter.map { (f) throws(SQLError) in try CompiledExpression(f, asCondition: true) }
     entries = EntryDecoder(plan)
+    overlaps = try OverlapSearch(plan.path)
     try super.init(state, plan, transaction: transaction)
   }
 
@@ -485,8 +487,11 @@ final class IndexScanSource: TableSource {
     if !plan.path.hasBounds, let index = plan.path.index {
       ranges = [KeySpace.range(index.storage)]
     } else {
-      ranges = unsafe try bounds.ranges(frame, &context)
-      if plan.path.overlapped != nil, let range = ranges.first { ranges = [try withEntryBefore(range)] }
+      if let overlaps {
+        ranges = unsafe try overlaps.ranges(bounds.prefixes(frame, &context), frame, &context, transaction)
+      } else {
+        ranges = unsafe try bounds.ranges(frame, &context)
+      }
       if plan.path.reverse { ranges.reverse() }
     }
     nextRange = 0
@@ -557,17 +562,6 @@ final class IndexScanSource: TableSource {
     isSkipping = filter == nil
     defer { isSkipping = false }
     return try super.skip(count)
-  }
-
-  /// The ranges of an exclusion constraint do not overlap each other: of those that begin before another, only the last can
-  /// reach into it.
-  private func withEntryBefore(_ range: KeyRange) throws(SQLError) -> KeyRange {
-    let before = KeyRange(lower: bounds.equalPrefix, upper: range.lower)
-    return try sqlErrors { () throws(TransactionError) in
-      let cursor = unsafe try transaction.cursor(before, reverse: true)
-      defer { cursor.close() }
-      return try cursor.next() ? KeyRange(lower: unsafe Array(cursor.key), upper: range.upper) : range
-    }
   }
 
   private func refill() throws(SQLError) -> Bool {

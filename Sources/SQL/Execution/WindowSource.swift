@@ -4,12 +4,13 @@ internal import Values
 
 // Window functions: a partition at a time.
 //
-// The input is ordered by partition and order, so a partition is a run of rows. It is kept whole, beyond work_mem in a
+// The input is ordered by partition and order, so a partition is a run of rows. They are kept, beyond work_mem in a
 // file; for each row the frame's bounds are found and every call evaluated. Peers are rows equal in the order's keys. An
 // aggregate over a frame that only grows (its start stays) keeps its state from row to row, so the usual running sums cost one
 // step a row; one that moves is a SlidingAggregate's where that can be; any other is computed anew.
 //
-// Under LIMIT, where no call looks far ahead, a partition is read in pieces, each as long as all before it.
+// Where no call needs a partition's end (WindowReach), it is read in pieces: the first rows come at once, and those that no
+// later one depends on are forgotten.
 
 /// One window with all its calls.
 @safe
@@ -40,6 +41,7 @@ final class WindowSource: EvaluatingSource {
 
   private let input: RowSource
   private let window: WindowNode
+  private let reach: WindowReach?
   private let saved: [FrameSlot]
   private let partition: KeyRun
   private let order: KeyRun
@@ -64,6 +66,7 @@ final class WindowSource: EvaluatingSource {
   private var group = -1
   /// Where `rangeBound` has found the frame before.
   private var lastRange = (start: 0, end: 0)
+  private var lastFrame = (start: 0, end: 0)
   /// So many rows of the partition have all that their values depend on.
   private var settled = 0
   private var isWhole = true
@@ -78,6 +81,7 @@ final class WindowSource: EvaluatingSource {
   init(_ state: ExecutionState, _ window: WindowNode, _ input: RowSource, _ saved: [FrameSlot]) throws(SQLError) {
     self.input = input
     self.window = window
+    reach = WindowReach(window)
     self.saved = saved
     partition = try KeyRun(window.partition.map { SortKey($0) }, state)
     order = try KeyRun(window.order, state)
@@ -114,7 +118,7 @@ final class WindowSource: EvaluatingSource {
       rangeOrder = nil
     }
     let limit = state.services.workMemoryBytes
-    if window.frame.exclusion == nil, WindowSource.startMoves(window.frame) {
+    if window.frame.exclusion == nil, window.frame.startMoves {
       for call in calls {
         guard case .aggregate(let function) = call.kind else { continue }
         call.sliding = SlidingAggregate(function, workMemoryBytes: limit)
@@ -131,10 +135,6 @@ final class WindowSource: EvaluatingSource {
     unsafe context.stateArena = stateArena
   }
   deinit { unsafe stateMemory.deallocate() }
-
-  private static func startMoves(_ frame: WindowNode.Frame) -> Bool {
-    if case .unboundedPreceding = frame.start { false } else { true }
-  }
 
   override func open() throws(SQLError) {
     refresh()
@@ -205,9 +205,35 @@ final class WindowSource: EvaluatingSource {
   /// Reads on until the next row is settled, or the partition ends.
   private func readPiece() throws(SQLError) {
     repeat {
-      try read(upTo: window.lookahead == nil ? .max : max(32, 2 * store.count))
-      settled = isWhole ? store.count : start(ofGroup: groupStarts.count - 1) - (window.lookahead ?? 0)
+      try read(upTo: reach == nil ? .max : store.count + min(max(32, store.count), Self.longestPiece))
+      if !isWhole, let reach { settled = try settledCount(reach) } else { settled = store.count }
     } while !isWhole && settled <= row
+  }
+
+  private static let longestPiece = 512
+
+  /// Of a partition that goes on, perhaps with peers of its last row.
+  private func settledCount(_ reach: WindowReach) throws(SQLError) -> Int {
+    let lastGroup = groupStarts.count - 1
+    let known = min(reach.usesPeers ? start(ofGroup: lastGroup) : .max, store.count - reach.rowsAhead)
+    guard reach.usesFrame else { return known }
+    if let order = rangeOrder, range[2] != nil {
+      let last = try value(store.count - 1, rangeColumn)
+      for other in row..<max(row, known) {
+        let end = try store.columns(other, from: rangeColumn + 2, count: 1)[0]
+        if !end.isNull, order.compare(last, end) <= 0 { return other }
+      }
+      return known
+    }
+    guard window.frame.endFollows else { return known }
+    return min(known, window.frame.mode == .rows ? store.count - endDistance : start(ofGroup: lastGroup - endDistance))
+  }
+
+  /// Called behind a row of the partition. Frames only move forward; what one that grows has had is in its state.
+  private func forgetPassed() {
+    guard let reach, !reach.needsAllBehind else { return }
+    let framed = !reach.usesFrame ? row : window.frame.startMoves ? lastFrame.start : lastFrame.end - 1
+    store.forget(before: min(row - reach.rowsBehind, framed))
   }
 
   private func read(upTo count: Int) throws(SQLError) {
@@ -266,7 +292,8 @@ final class WindowSource: EvaluatingSource {
     }
     let start = try position(window.frame.start, startDistance, isStart: true)
     let end = try position(window.frame.end, endDistance, isStart: false)
-    return (min(start, count), max(min(start, count), end))
+    lastFrame = (min(start, count), max(min(start, count), end))
+    return lastFrame
   }
 
   /// RANGE with an offset: the first row at or behind where the frame begins, or behind where it ends. Rows whose key is
@@ -315,6 +342,7 @@ final class WindowSource: EvaluatingSource {
     if row >= settled, !isWhole {
       // The input goes on from the row that it gave last.
       pending.row.load(0, frame, saved)
+      forgetPassed()
       try readPiece()
     }
     if row >= store.count {

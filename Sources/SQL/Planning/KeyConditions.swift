@@ -14,7 +14,7 @@ struct KeyCondition {
     case upper(RangeBound)
     /// A range whose ends are both known: LIKE 'prefix%'.
     case prefix(lower: RangeBound, upper: RangeBound?)
-    /// A range that overlaps another, or contains a value.
+    /// A range that overlaps or touches another, or contains a value.
     case overlaps(TypedExpression)
   }
   var kind: Kind
@@ -174,7 +174,9 @@ enum KeyConditions {
         for (symbol, subject, value) in [("@>", operands[0], operands[1]), ("<@", operands[1], operands[0])]
         where subject.isRange && isSubject(subject) && isValue(value) {
           let isElement = value.type.id.category != .range
-          guard function.symbol == (isElement ? symbol : "&&"), isElement || value.type.id == subject.type.id else {
+          guard (isElement ? [symbol] : ["&&", "-|-"]).contains(function.symbol),
+            isElement || value.type.id == subject.type.id
+          else {
             continue
           }
           found.append(KeyCondition(kind: .overlaps(value), subject: subject, conjunct: index, isExact: false))

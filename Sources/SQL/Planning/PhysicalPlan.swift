@@ -94,7 +94,7 @@ package struct AccessPath: Sendable {
   /// Conditions on the parts of an index's columns, which are all to hold.
   package var items: [ItemCondition] = []
   package var nearest: NearestOrder?
-  /// What the range in the column after the equal ones must overlap, in the index of an exclusion constraint.
+  /// What the range of an exclusion constraint must overlap or touch. Columns between the equal ones and it are skipped.
   package var overlapped: TypedExpression?
   /// The rows' `ctid`, in the place of all other conditions.
   package var identities: KeyBound?

@@ -13,6 +13,12 @@ extension Planner {
     var path = AccessPath(index: index.isPrimary ? nil : index)
     for condition in conditions {
       guard let item = itemCondition(condition, scan, index, own) else { continue }
+      // What lies on one side of a range may be most of the index.
+      if item.parts == .spans, ["<<", ">>", "&<", "&>"].contains(item.symbol),
+        !slots(item.query).isEmpty || item.query.hasParameter || fraction([condition], of: scan) > 1 / Cost.fetch
+      {
+        continue
+      }
       path.items.append(item)
       path.conditions.append(condition)
     }
@@ -111,6 +117,7 @@ extension TypedExpression {
   private static let flippedSymbols = [
     "@@": "@@", "@@@": "@@@", "&&": "&&", "@>": "<@", "<@": "@>", "=": "=", "~=": "~=", "%": "%", "<%": "%>",
     "<<%": "%>>", "<<": ">>", ">>": "<<", "<<=": ">>=", ">>=": "<<=", "<->": "<->", "<<->": "<->>", "<<<->": "<->>>",
+    "-|-": "-|-",
   ]
 
   /// The citext that is read as a text: it has the same trigrams.

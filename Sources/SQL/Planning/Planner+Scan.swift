@@ -300,10 +300,7 @@ extension Planner {
         case .prefix(let lower, let upper):
           add(lower, condition, isLower: true)
           if let upper { add(upper, condition, isLower: false) }
-        case .overlaps(let value) where path.lower == nil && path.upper == nil && combinations == 1:
-          guard let operators = path.index?.exclusion, place == operators.count - 1, operators[place] == "&&",
-            TypeTable.isRange(key.type.id), !key.descending, path.equal.allSatisfy(\.isSingle)
-          else { continue }
+        case .overlaps(let value) where path.lower == nil && path.upper == nil && path.index?.disjointPlace == place:
           path.overlapped = value
         default: continue
         }
@@ -356,6 +353,14 @@ extension Planner {
       return rest
     }
     return slots(others).isDisjoint(with: inexact)
+  }
+}
+
+extension IndexDescriptor {
+  /// Of an exclusion constraint: the key whose ranges do not overlap where the keys before it are equal.
+  var disjointPlace: Int? {
+    guard exclusion.last == "&&", case let key = keys[exclusion.count - 1] else { return nil }
+    return TypeTable.isRange(key.type.id) && !key.descending ? exclusion.count - 1 : nil
   }
 }
 

@@ -5,7 +5,7 @@ internal import Values
 // 1. the rows within bounds of later columns: `WHERE made > …`
 // 2. the first rows of each, where they are enough (Planner+FirstRows.swift): `SELECT shop, max(made) … GROUP BY shop`
 //
-// or both at once. Execution/SkipScanSource.swift reads them.
+// or both at once. Execution/SkipScanSource.swift reads them; OverlapSearch.swift skips in the indexes of exclusion constraints.
 
 extension Planner {
   /// By how much a skip scan must seem better: a sample misses rare values, each of which costs its seeks.
@@ -66,11 +66,14 @@ extension Planner {
   private func skipScans(_ request: ScanRequest, _ index: IndexDescriptor?, wanted: [SortKey], mostSeeks: Double)
     -> [PlanNode]
   {
-    guard index?.exclusion.isEmpty != false, let predicate = impliedParts(of: index, request.scan, request.conditions)
-    else { return [] }
+    guard let predicate = impliedParts(of: index, request.scan, request.conditions) else { return [] }
     let keys = boundedKeys(request.scan.table, index)
     var plain = SkipPath(keys: keys, path: AccessPath(index: index))
     plain.path.keyColumns = keys.map(\.keyColumn)
+    guard index?.exclusion.isEmpty != false else {
+      guard let found = withOverlap(plain, request), found.seeks < mostSeeks else { return [] }
+      return [node(found, nil, request, predicate, wanted)]
+    }
     let (used, combinations) = addBounds(keys, request.scan, request.conditions, request.keys, to: &plain.path)
     (plain.used, plain.seeks) = (used, Double(combinations))
     var found = withLaterBounds(plain, request).flatMap { $0.seeks < mostSeeks ? $0 : nil } ?? plain
@@ -98,6 +101,24 @@ extension Planner {
       found.path.conditions += later.conditions.filter { new in !plain.path.conditions.contains { $0.isSame(as: new) } }
       (found.later, found.used) = ((columns, later), plain.used + used)
       found.seeks = values(of: plain, columns: columns, request.scan) * Double(combinations + 1)
+      return found
+    }
+    return nil
+  }
+
+  /// What is booked at a time, in whatever room.
+  private func withOverlap(_ unbounded: SkipPath, _ request: ScanRequest) -> SkipPath? {
+    guard let place = unbounded.path.index?.disjointPlace else { return nil }
+    for condition in request.keys where isSubject(condition.subject, unbounded.keys[place], request.scan) {
+      guard case .overlaps(let value) = condition.kind else { continue }
+      var found = unbounded
+      let equalities = request.keys.filter { $0.bound != nil }
+      found.used = addBounds(found.keys, request.scan, request.conditions, equalities, to: &found.path).used
+      guard found.path.equal.count < place else { return nil }
+      found.path.overlapped = value
+      found.path.conditions.append(request.conditions[condition.conjunct])
+      // To the room, to the range before, and to those within.
+      found.seeks = 3 * values(of: found, columns: place, request.scan)
       return found
     }
     return nil
@@ -146,7 +167,7 @@ extension Planner {
     let rest = remaining(request.conditions, used: found.used, predicate: predicate)
     let filter = TypedExpression.conjunction(rest)
     var path = found.path
-    path.skips = Skips(later: found.later, firsts: firsts)
+    if path.overlapped == nil { path.skips = Skips(later: found.later, firsts: firsts) }
     if let index = path.index {
       path.isIndexOnly = scan.keySlot == nil && isCovered(request.needed, filter, index, scan)
     }

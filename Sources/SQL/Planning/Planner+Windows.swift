@@ -36,11 +36,13 @@ extension Planner {
     } else if let count = enoughWithPeers(window, above) {
       child = self.limit(.sort(window.input, keys), .constant(.int(count), .int8), nil, keys, needed: inner)
     } else {
-      if limit != nil, above.isEmpty, Planner.satisfies(keys, wanted) { node.lookahead = window.rowsAhead }
+      let stopsEarly = limit != nil && Planner.satisfies(keys, wanted) && WindowReach(window) != nil
+      // `row_number() = 1` lets one row of each partition through, however long that is.
+      let taken = stopsEarly && last == nil ? limit.map { above.reduce($0) { $0 / max(selectivity($1), 1e-6) } } : nil
       let enough = last.map { FirstRows(groups: window.partition, order: window.order, count: Int($0)) }
       child = plan(
         telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,
-        limit: node.lookahead == nil ? nil : limit)
+        limit: taken)
     }
     let saved = window.input.slots.intersection(inner)
     if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
@@ -64,7 +66,7 @@ extension Planner {
 
   /// One node for a window that is written twice, so that its rows are kept once.
   private func joined(_ window: WindowNode, with child: PlanNode) -> PlanNode? {
-    guard case .window(var first, let input, let saved) = child.kind, first.lookahead == nil, window.lookahead == nil,
+    guard case .window(var first, let input, let saved) = child.kind,
       first.hasKeys(of: window), first.frame.isSame(as: window.frame),
       slots(LogicalPlan.window(window).expressions).isDisjoint(with: SlotSet(first.items.map(\.slot)))
     else { return nil }
@@ -76,7 +78,8 @@ extension Planner {
 
   /// `rank() OVER (ORDER BY …) <= 10`: how many rows, with the peers of the last, decide all that the filters let through.
   private func enoughWithPeers(_ window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
-    guard window.partition.isEmpty, !window.order.isEmpty, let ahead = window.rowsAhead,
+    guard window.partition.isEmpty, !window.order.isEmpty, let reach = WindowReach(window),
+      !(reach.usesFrame && window.frame.endFollows), case let ahead = reach.rowsAhead,
       LogicalPlan.window(window).isRepeatable
     else { return nil }
     let first = lastNumber(.denseRank, of: window, filters).flatMap { $0 <= 1 ? $0 : nil }
@@ -96,27 +99,5 @@ extension Planner {
       return max(last, 0)
     }
     return ends.min()
-  }
-}
-
-extension WindowNode {
-  /// How many rows behind its peers a row's values depend on; nil if that may be all.
-  fileprivate var rowsAhead: Int? {
-    var most = 0
-    for item in items where item.counting == nil {
-      switch item.call.function {
-      case .ranking(.lag), .ranking(.lead):
-        let offset = item.call.arguments.count > 1 ? item.call.arguments[1].constantValue : .int(1)
-        guard case .int(let distance)? = offset, distance.magnitude <= 1000 else { return nil }
-        most = max(most, Int(distance.magnitude))
-      case .aggregate, .ranking(.firstValue), .ranking(.lastValue), .ranking(.nthValue):
-        switch frame.end {
-        case .currentRow, .preceding: break
-        default: return nil
-        }
-      default: return nil
-      }
-    }
-    return most
   }
 }

@@ -9,7 +9,7 @@ internal import Values
 // `chunkSizeBytes`, encoded as the rows of a sort are (SpilledRuns.swift). A reader has one chunk at a time: forward and
 // backward cost a read per chunk, a jump one read.
 //
-// 1. Rows 0 ..< spilled are in the file, in order, each in exactly one chunk; the others are in `recent`, in order.
+// 1. Rows 0 ..< spilled are in the file, in order, each in exactly one chunk, or forgotten; the others are in `recent`, in order.
 // 2. Memory is at most work_mem, 24 bytes for each chunk, and a chunk (or, for rows that were in memory when it came to
 //    them, what was there) for each reader and place.
 
@@ -25,6 +25,8 @@ final class KeptRows {
   let limitBytes: Int
   private let makeFile: () throws(SQLError) -> TemporaryFile
   private var recent: RowStore
+  /// Empty: it takes turns with `recent` where rows are forgotten.
+  private var spare: RowStore?
   private var spilled = 0
   private var file: TemporaryFile?
   private var chunks: [Chunk] = []
@@ -75,7 +77,7 @@ final class KeptRows {
 
   @inline(__always) private var isSpillDue: Bool { unsafe Uncounted(recent).use { $0.isCheckDue && $0.isOverLimit } }
 
-  var hasSpilled: Bool { spilled > 0 }
+  var hasSpilled: Bool { !chunks.isEmpty }
   /// Whether a plan may keep their room for its next run.
   var isSmall: Bool { file == nil && recent.sizeBytes <= 8 << 10 }
 
@@ -99,16 +101,29 @@ final class KeptRows {
 
   /// Forgets the rows. Readers are to be reset.
   func removeAll() {
-    if spilled > 0 {
+    if hasSpilled {
       recent = RowStore(width: width, limitBytes: limitBytes)
-      spilled = 0
       chunks = []
       places = []
       file = nil
     } else {
       recent.removeAll()
     }
-    loaded = nil
+    (spilled, loaded, spare) = (0, nil, nil)
+  }
+
+  /// The rows before `row` are not asked for again; the others keep their numbers. For who reads by `columns` alone.
+  func forget(before row: Int) {
+    // The rest is copied: once for as many rows as go.
+    guard row - spilled >= max(256, count - row) else { return }
+    let rest = spare ?? RowStore(width: width, limitBytes: limitBytes)
+    for old in row - spilled..<recent.count {
+      let new = rest.addRow()
+      for column in 0..<width { rest.set(new, column, recent.value(old, column)) }
+    }
+    recent.removeAll()
+    spare = recent.sizeBytes < limitBytes / 4 ? recent : nil
+    (recent, spilled, chunks, places, file) = (rest, row, [], [], nil)
   }
 
   /// Adds a row, all of whose columns are to be filled in by `set` before anything else is done.

@@ -412,13 +412,10 @@ extension SQLSession {
     guard let portal = portals[name], let statement = portal.statement.statement, case .query = statement else {
       return nil
     }
-    guard !portal.isRunning else { throw SQLError(.objectNotInState, "portal \"\(name)\" cannot be run") }
     if let cursor = portal.cursor { return cursor }
     if portal.rows == nil {
       guard !portal.isComplete else { return nil }
       try portal.checkTypes()
-      portal.isRunning = true
-      defer { portal.isRunning = false }
       portal.depth = savepoints.count
       portal.rows = try rows(
         of: try runner(portal.statement, for: .given(portal.parameters)), portal.parameters, keeps: true)

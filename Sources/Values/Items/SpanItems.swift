@@ -56,10 +56,21 @@ enum SpanItems {
     guard RangeType.of(type) != nil else { return overlapping(number(query, type), number(query, type)) }
     if symbol == "=" { return .all(try items(of: query).map { .item($0) }) }
     let ends = try ends(query)
-    // Everything contains what is empty; what contains more, has its first end.
-    if symbol == "@>" { return ends.first.map { overlapping($0.lower, $0.lower) } ?? .anything }
-    let parts = ends.map { overlapping($0.lower, $0.upper) } + (symbol == "<@" ? [.item(empty)] : [])
-    return parts.count == 1 ? parts[0] : .any(parts)
+    guard let lower = ends.first?.lower, let upper = ends.last?.upper else {
+      // Everything contains what is empty, and nothing lies beside it.
+      return symbol == "@>" ? .anything : symbol == "<@" ? .item(empty) : .any([])
+    }
+    switch symbol {
+    case "@>": return overlapping(lower, lower)
+    case "-|-": return .any([overlapping(lower, lower), overlapping(upper, upper)])
+    case "<<": return overlapping(.min, lower)
+    case "&<": return overlapping(.min, upper)
+    case ">>": return overlapping(upper, .max)
+    case "&>": return overlapping(lower, .max)
+    default:
+      let parts = ends.map { overlapping($0.lower, $0.upper) } + (symbol == "<@" ? [.item(empty)] : [])
+      return parts.count == 1 ? parts[0] : .any(parts)
+    }
   }
 
   private static func overlapping(_ lower: Int64, _ upper: Int64) -> ItemNeed {

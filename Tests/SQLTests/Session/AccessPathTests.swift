@@ -97,7 +97,7 @@ import Testing
     }
   }
 
-  /// Under LIMIT partitions are read in pieces; OFFSET hides the limit.
+  /// Partitions are read in pieces, unless `cume_dist` needs their ends.
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func windowsInPieces(_ seed: UInt64) throws {
     var maker = ClauseMaker(random: SeededRandomness(seed: seed))
@@ -105,14 +105,40 @@ import Testing
     for _ in 0..<30 {
       let call = maker.one(["sum(x.b)", "max(x.s)", "lag(x.s, -3)", "lead(x.id, 40)", "last_value(x.s)", "ntile(3)"])
       let frame = maker.one(["", "ROWS 20 PRECEDING", "GROUPS 2 PRECEDING", "ROWS BETWEEN 1 PRECEDING AND 1 FOLLOWING"])
-      let query = """
-        SELECT x.id, x.s, y.n, \(call) OVER (\(maker.one(["", "PARTITION BY x.f"])) ORDER BY x.id, y.n \(frame)) AS v
-        FROM t x, LATERAL (VALUES (x.n), (x.n + 1)) y (n)
+      let rest = """
+        x.id, x.s, y.n, \(call) OVER w AS v FROM t x, LATERAL (VALUES (x.n), (x.n + 1)) y (n)
+        WINDOW w AS (\(maker.one(["", "PARTITION BY x.f"])) ORDER BY x.id, y.n \(frame))
         """
-      let limit = "LIMIT \(maker.one([5, 100, 1000]))"
-      let expected = session.lines("SELECT * FROM (\(query) OFFSET 0) z \(limit)")
+      let (query, limit) = ("SELECT \(rest)", "LIMIT \(maker.one([5, 100, 1000]))")
+      let expected = session.lines(
+        "SELECT id, s, n, v FROM (SELECT cume_dist() OVER w AS c, \(rest) OFFSET 0) z WHERE c > 0 \(limit)")
       #expect(expected.count > 5, "seed \(seed): \(query): \(expected)")
       #expect(session.lines("\(query) \(limit)") == expected, "seed \(seed): \(query) \(limit)")
+    }
+  }
+
+  /// The ranges of rows without a room overlap each other.
+  @Test func bookingsOfManyRooms() throws {
+    let session = try TestSQL().session()
+    must(
+      session,
+      """
+      CREATE EXTENSION btree_gist; CREATE TABLE t (id int PRIMARY KEY, site text, room int, d int4range);
+      INSERT INTO t SELECT i, chr(97 + i % 2), i % 3, int4range(i, i + 1 + i % 5) FROM generate_series(1, 9000) i;
+      INSERT INTO t VALUES (-1, 'a', NULL, '[1,2000)'), (-2, 'a', NULL, '[5,6)'), (-3, NULL, 1, '(,)'), (-4, NULL, 1, '[9,9]'),
+        (-5, 'a', 1, NULL), (-6, 'a', 1, 'empty');
+      ALTER TABLE t ADD EXCLUDE USING gist (site WITH =, room WITH =, d WITH &&); CREATE TABLE bare AS TABLE t; ANALYZE t
+      """)
+    let conditions = [
+      "d @> 1503", "d && '[200,230]'", "d -|- '[1000,1010)'", "d @> 2999 AND site = 'b'", "d @> 1503 AND room = 1",
+      "d @> 77 AND site IN ('a', 'b') AND room IN (0, 2)", "d @> 1503 AND site = 'a' AND room IS NULL",
+    ]
+    for condition in conditions {
+      let plan = session.lines("EXPLAIN SELECT id FROM t WHERE \(condition)")
+      #expect(plan.contains { $0.contains("Index Cond") && $0.contains("(d ") }, "\(plan)")
+      for order in ["id", "site DESC, room DESC, d DESC"] {
+        compare(session, "SELECT * FROM $ x WHERE \(condition) ORDER BY \(order)", seed: 0)
+      }
     }
   }
 
@@ -132,6 +158,7 @@ import Testing
     #expect(plan.contains { $0.contains("Index Cond") && $0.contains("&&") }, "\(plan)")
     for _ in 0..<120 {
       let condition = maker.one([
+        "d -|- \(maker.range())", "\(maker.range()) -|- d", "d \(maker.one(["<<", ">>", "&<", "&>"])) \(maker.range())",
         "d && \(maker.range())", "\(maker.range()) && d", "d @> \(maker.range())", "d <@ \(maker.range())",
         "d @> \(maker.random.below(600) - 300)::int8", "d = (SELECT d FROM bare WHERE id = \(maker.random.below(200)))",
       ])

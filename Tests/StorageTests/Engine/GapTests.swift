@@ -102,6 +102,9 @@ import Testing
     let (engine, batch) = (writer.driver.engine, RowBatch())
     var random = SeededRandomness(seed: UInt64(batchRows))
     var live: Set = [0, 3000]
+    // Deletions that hide nothing would be passed in too few steps for a gap.
+    try writer.commit(stride(from: 0, through: 6000, by: 50).map { .put(Self.key($0, .forward), [1]) })
+    try engine.flush()
     try writer.commit(
       (0...6000).map { live.contains($0) ? .put(Self.key($0, .forward), [1]) : .delete(Self.key($0, .forward)) })
     for round in 0..<200 {
