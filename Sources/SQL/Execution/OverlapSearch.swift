@@ -43,6 +43,7 @@ final class OverlapSearch {
         let before = KeyRange(lower: group, upper: group + lower)
         let first = hasNull ? group : try firstKey(of: before, reverse: true, transaction)
         ranges.append(KeyRange(lower: first ?? group + lower, upper: group + upper))
+        if ranges.count & 0xfff == 0 { try StatementMemory.require(0x1000 * 128) }
         if areGroupsGiven { break }
         rest = KeyRange(lower: group + [KeyCodec.afterAll], upper: rest.upper)
       }

@@ -61,7 +61,7 @@ final class WindowSource: EvaluatingSource {
   /// The first row of each group of peers.
   private var groupStarts: [Int32] = []
   private var row = 0
-  /// Those of `row`, and the number of their group.
+  /// Those of `row`, and the number of their group; right only where a call uses peers.
   private var peers = 0..<0
   private var group = -1
   /// Where `rangeBound` has found the frame before.
@@ -193,8 +193,7 @@ final class WindowSource: EvaluatingSource {
     }
     try readPiece()
     guard store.count > 0 else { return false }
-    stateArena.reset()
-    running = Array(repeating: (-1, -1), count: calls.count)
+    dropStates()
     for call in calls {
       call.sliding?.reset()
       call.last = nil
@@ -229,11 +228,18 @@ final class WindowSource: EvaluatingSource {
     return min(known, window.frame.mode == .rows ? store.count - endDistance : start(ofGroup: lastGroup - endDistance))
   }
 
-  /// Called behind a row of the partition. Frames only move forward; what one that grows has had is in its state.
+  /// Called behind a row of the partition. Frames only move forward; what one that grows has had is copied into its state.
   private func forgetPassed() {
     guard let reach, !reach.needsAllBehind else { return }
     let framed = !reach.usesFrame ? row : window.frame.startMoves ? lastFrame.start : lastFrame.end - 1
     store.forget(before: min(row - reach.rowsBehind, framed))
+    // From here on each row's states are made anew.
+    if reach.usesFrame, window.frame.mode == .rows, lastFrame.start > 0 { dropStates() }
+  }
+
+  private func dropStates() {
+    stateArena.reset()
+    running = Array(repeating: (-1, -1), count: calls.count)
   }
 
   private func read(upTo count: Int) throws(SQLError) {

@@ -37,8 +37,9 @@ extension Planner {
       child = self.limit(.sort(window.input, keys), .constant(.int(count), .int8), nil, keys, needed: inner)
     } else {
       let stopsEarly = limit != nil && Planner.satisfies(keys, wanted) && WindowReach(window) != nil
-      // `row_number() = 1` lets one row of each partition through, however long that is.
-      let taken = stopsEarly && last == nil ? limit.map { above.reduce($0) { $0 / max(selectivity($1), 1e-6) } } : nil
+      // `rank() = 1` lets a few rows of each partition through, however long that is.
+      let asksNumbers = window.items.contains { $0.counting != nil && slots(above).contains($0.slot) }
+      let taken = stopsEarly && !asksNumbers ? limit.map { above.reduce($0) { $0 / max(selectivity($1), 1e-6) } } : nil
       let enough = last.map { FirstRows(groups: window.partition, order: window.order, count: Int($0)) }
       child = plan(
         telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,

@@ -11,7 +11,7 @@ struct WindowReach {
   /// Whether rows before the frame's start, or from the partition's, may be asked for again.
   private(set) var needsAllBehind = false
 
-  /// Nil where that may be the last.
+  /// Nil where the first row's values may depend on the partition's last row.
   init?(_ window: WindowNode) {
     let frame = window.frame
     for call in window.items.map(\.call) {
@@ -31,7 +31,7 @@ struct WindowReach {
     guard usesFrame else { return }
     if case .unboundedFollowing = frame.end { return nil }
     usesPeers = usesPeers || frame.mode != .rows || frame.exclusion != nil
-    // Frames of keys go back a little where months have different lengths.
+    // Frames of keys are sought both ways, since months have different lengths.
     needsAllBehind = needsAllBehind || frame.key != nil || frame.exclusion != nil && !frame.startMoves
   }
 }

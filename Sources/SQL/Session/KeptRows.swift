@@ -9,7 +9,7 @@ internal import Values
 // `chunkSizeBytes`, encoded as the rows of a sort are (SpilledRuns.swift). A reader has one chunk at a time: forward and
 // backward cost a read per chunk, a jump one read.
 //
-// 1. Rows 0 ..< spilled are in the file, in order, each in exactly one chunk, or forgotten; the others are in `recent`, in order.
+// 1. Rows 0 ..< firstRecent are in the file, in order, each in exactly one chunk, or forgotten; the others are in `recent`, in order.
 // 2. Memory is at most work_mem, 24 bytes for each chunk, and a chunk (or, for rows that were in memory when it came to
 //    them, what was there) for each reader and place.
 
@@ -27,7 +27,7 @@ final class KeptRows {
   private var recent: RowStore
   /// Empty: it takes turns with `recent` where rows are forgotten.
   private var spare: RowStore?
-  private var spilled = 0
+  private var firstRecent = 0
   private var file: TemporaryFile?
   private var chunks: [Chunk] = []
   /// Where `load` has read last. Not a `KeptReader`: it and these rows would keep each other for ever.
@@ -38,7 +38,7 @@ final class KeptRows {
   /// At how many places `columns` reads in turns.
   var placeCount = 1
 
-  /// - Parameter makeFile: called at most once, when `limitBytes` are exceeded.
+  /// - Parameter makeFile: called when `limitBytes` are exceeded.
   init(width: Int, limitBytes: Int, makeFile: @escaping () throws(SQLError) -> TemporaryFile) {
     self.width = max(width, 1)
     self.limitBytes = limitBytes
@@ -46,7 +46,7 @@ final class KeptRows {
     recent = RowStore(width: self.width, limitBytes: limitBytes)
   }
 
-  var count: Int { spilled + recent.count }
+  var count: Int { firstRecent + recent.count }
 
   /// Adds a copy of a row.
   @unsafe func add(_ values: UnsafeBufferPointer<Value>) throws(SQLError) {
@@ -84,7 +84,7 @@ final class KeptRows {
   /// Some columns of any row. They are valid until a row is added and, if `hasSpilled`, until the next call.
   @inline(__always)
   func columns(_ row: Int, from first: Int, count: Int) throws(SQLError) -> Arguments {
-    if row >= spilled { return recent.arguments(row &- spilled, from: first, count: count) }
+    if row >= firstRecent { return recent.arguments(row &- firstRecent, from: first, count: count) }
     return try spilledColumns(row, from: first, count: count)
   }
 
@@ -109,21 +109,21 @@ final class KeptRows {
     } else {
       recent.removeAll()
     }
-    (spilled, loaded, spare) = (0, nil, nil)
+    (firstRecent, loaded, spare) = (0, nil, nil)
   }
 
   /// The rows before `row` are not asked for again; the others keep their numbers. For who reads by `columns` alone.
   func forget(before row: Int) {
     // The rest is copied: once for as many rows as go.
-    guard row - spilled >= max(256, count - row) else { return }
+    guard row - firstRecent >= max(hasSpilled ? 0 : 256, count - row) else { return }
     let rest = spare ?? RowStore(width: width, limitBytes: limitBytes)
-    for old in row - spilled..<recent.count {
+    for old in row - firstRecent..<recent.count {
       let new = rest.addRow()
       for column in 0..<width { rest.set(new, column, recent.value(old, column)) }
     }
     recent.removeAll()
     spare = recent.sizeBytes < limitBytes / 4 ? recent : nil
-    (recent, spilled, chunks, places, file) = (rest, row, [], [], nil)
+    (recent, firstRecent, chunks, places, file) = (rest, row, [], [], nil)
   }
 
   /// Adds a row, all of whose columns are to be filled in by `set` before anything else is done.
@@ -136,9 +136,6 @@ final class KeptRows {
   @inline(__always)
   func set(_ column: Int, _ value: Value) { unsafe Uncounted(recent).use { $0.set($0.count - 1, column, value) } }
 
-  /// The file, for what EXPLAIN tells.
-  var spilledBytes: UInt64 { file?.sizeBytes ?? 0 }
-
   private func spill() throws(SQLError) {
     if file == nil { file = try makeFile() }
     guard let file else { return }
@@ -150,20 +147,20 @@ final class KeptRows {
       guard bytes.count >= Self.chunkSizeBytes || row == recent.count - 1 else { continue }
       let start = file.sizeBytes
       try file.append(bytes)
-      written.append(Chunk(first: spilled + first, range: start..<file.sizeBytes))
+      written.append(Chunk(first: firstRecent + first, range: start..<file.sizeBytes))
       bytes.removeAll(keepingCapacity: true)
       first = row + 1
     }
     chunks += written
-    spilled += recent.count
+    firstRecent += recent.count
     // A new one: an emptied store would keep its memory, and be over the limit at the next row.
     recent = RowStore(width: width, limitBytes: limitBytes)
   }
 
   /// The rows among which `row` is, and where they begin.
   fileprivate func rows(around row: Int) throws(SQLError) -> (first: Int, rows: RowStore) {
-    precondition(row >= 0 && row < count)
-    guard row < spilled else { return (spilled, recent) }
+    precondition(row >= chunks.first?.first ?? firstRecent && row < count, "a row that is kept")
+    guard row < firstRecent else { return (firstRecent, recent) }
     var low = 0
     var high = chunks.count
     while high - low > 1 {
@@ -177,7 +174,7 @@ final class KeptRows {
       let row = rows.addRow()
       for column in 0..<width { rows.set(row, column, reader.values[column]) }
     }
-    let end = low + 1 < chunks.count ? chunks[low + 1].first : spilled
+    let end = low + 1 < chunks.count ? chunks[low + 1].first : firstRecent
     guard rows.count == end - chunks[low].first else { throw SQLError(.ioError, "a temporary file ends early") }
     return (chunks[low].first, rows)
   }

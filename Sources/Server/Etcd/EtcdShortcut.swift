@@ -43,7 +43,8 @@ enum EtcdShortcut {
       ofPuttingManyWhere: """
         cardinality($6) = (SELECT count(*) FROM (
           SELECT FROM etcd.kv
-          WHERE key = ANY ($6) AND synod_version = ($7)[array_position($6, key)] FOR \(lock)) held)
+          WHERE key = ANY ($6) AND synod_version = ($7)[array_position($6, key)]
+          ORDER BY key FOR \(lock)) held)
         """)
   }
 
@@ -67,6 +68,9 @@ enum EtcdShortcut {
     // holds them up.
     let changedCount = known.count { written.contains($0.key) }
     guard changedCount == 0 || changedCount == known.count else { return nil }
+    // All lock in the order of the keys, and here those that are compared come first.
+    let others = written.subtracting(known.map(\.key))
+    guard let last = known.last?.key, others.allSatisfy({ last.lexicographicallyPrecedes($0) }) else { return nil }
     return .swaps(
       puts, text: changedCount == 0 ? manyGuarded : manyChanges,
       expected: [.keys(known.map(\.key)), .integers(known.map(\.value))])
