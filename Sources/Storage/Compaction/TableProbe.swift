@@ -7,7 +7,7 @@ final class TableProbe {
 
   init(_ runs: [TableRun]) { self.runs = runs.map(ProbedRun.init) }
 
-  /// By the filters alone.
+  /// By the filters; and by the entries where those seldom say yes.
   func mayHaveEntry(of key: UnsafeRawBufferPointer) -> Bool { runs.contains { unsafe $0.mayHaveEntry(of: key) } }
 
   func mayHaveEntry(from lower: [UInt8], before upper: [UInt8]) -> Bool {
@@ -31,6 +31,10 @@ private final class ProbedRun {
   /// The filter that was asked last, since keys come in order; without a block if it could not be read.
   private var filter = BlockPin()
   private var filterPlace = (position: -1, offset: UInt64(0))
+  /// A filter's rare yes is mostly its error, and would keep a deletion in the way of every scan. Each no earns a part of the
+  /// search that tells.
+  private var credit = 2 * searchCost
+  private static let searchCost = 16
 
   init(_ run: TableRun) { self.run = run }
 
@@ -48,7 +52,13 @@ private final class ProbedRun {
       }
     } catch { return true }
     guard let block = unsafe filter.block else { return true }
-    return unsafe BloomFilter.mayContain(xxh3(key), block.bytes, count: block.pointee.sizeBytes) != false
+    guard unsafe BloomFilter.mayContain(xxh3(key), block.bytes, count: block.pointee.sizeBytes) != false else {
+      credit = min(credit + 1, 16 * Self.searchCost)
+      return false
+    }
+    guard credit >= Self.searchCost else { return true }
+    credit -= Self.searchCost
+    return unsafe mayHaveEntry(from: key, before: Array(key) + [0])
   }
 
   func mayHaveEntry(from lower: UnsafeRawBufferPointer, before upper: [UInt8]) -> Bool {

@@ -89,7 +89,7 @@ import Testing
   /// The even keys of `count` lie in the last level.
   private func engine(evenKeys count: Int) throws -> Engine {
     var options = EngineDriver.smallOptions(memtableSizeBytes: 1 << 20)
-    (options.litterSteps, options.tables.tableSizeBytes, options.tables.bloomBitsPerKey) = (64, 1 << 20, 30)
+    (options.litterSteps, options.tables.tableSizeBytes) = (64, 1 << 20)
     options.compaction = CompactionOptions()
     let engine = try EngineDriver(seed: 1, spread: 1, options: options).engine
     try engine.apply(1, 1, [stride(from: 0, to: count, by: 2).map { .put(Self.key($0), [1]) }])
@@ -132,6 +132,16 @@ import Testing
     #expect((table.deleteCount, table.rangeDeletionCount) == (isHeld ? (4, 2) : (2, 1)))
     #expect(try engine.entries(.all, at: Version(3)).count == 47)
     if let hold { #expect(try engine.entries(.all, at: hold.version).count == 52) }
+  }
+
+  @Test func aFiltersErrorsKeepNoDeletions() throws {
+    let engine = try engine(evenKeys: 10_000)
+    let gone = (0..<10_000).filter { $0 % 2 == 1 || $0 % 1000 == 0 }
+    try engine.apply(2, 2, [gone.map { .delete(Self.key($0)) }])
+    engine.publish(Version(2))
+    try engine.flush()
+    let table = try #require(engine.pinTables().checkpoint.tables.first { $0.minimumVersion > Version(1) })
+    #expect(try table.deleteCount == 10 && engine.entries(.all, at: Version(2)).count == 4990)
   }
 
   @Test func aRangeDeletionOfNothingLeavesNoTable() throws {
