@@ -208,3 +208,6 @@ SELECT id, avg(spent) OVER (ORDER BY id ROWS BETWEEN 3 PRECEDING AND 3 FOLLOWING
 
 -- 57 a running total of all rows
 SELECT max(total), max(code) FROM (SELECT code, sum(spent) OVER (ORDER BY id) total FROM visit) t;
+
+-- 58 the third highest
+SELECT sum(id) FROM (SELECT id, dense_rank() OVER (ORDER BY guest DESC) place FROM visit) t WHERE place = 3;

@@ -69,6 +69,31 @@ func compile(_ expressions: [TypedExpression]) throws(SQLError) -> [CompiledExpr
   return compiled
 }
 
+/// The rows before the first whose number in a slot is too great.
+final class CeilingSource: EvaluatingSource {
+  private let input: RowSource
+  private let slot: FrameSlot
+  private let ceiling: CompiledExpression
+
+  init(_ state: ExecutionState, _ input: RowSource, _ slot: FrameSlot, atMost ceiling: TypedExpression) throws(SQLError)
+  {
+    self.input = input
+    self.slot = slot
+    self.ceiling = try CompiledExpression(ceiling)
+    super.init(state)
+  }
+  override func open() throws(SQLError) {
+    refresh()
+    try input.open()
+  }
+  override func next() throws(SQLError) -> Bool {
+    guard try input.next() else { return false }
+    let greatest = unsafe try ceiling.value(frame, &context)
+    return !greatest.isNull && frame[slot].int <= greatest.int
+  }
+  override func close() { input.close() }
+}
+
 /// Rows for which a condition holds.
 final class FilterSource: EvaluatingSource {
   private let input: RowSource

@@ -65,7 +65,11 @@ struct SourceBuilder {
     case .filter(let input, let condition):
       if let sampled = try BlockSampleSource.make(self, input, condition) { return sampled }
       let own: [FrameSlot]? = if case .materialize(_, let slots, _) = input.kind { slots } else { nil }
-      return try FilterSource(state, try source(of: input), condition, over: own)
+      var rows = try source(of: input)
+      if case .window(let window, _, _) = input.kind, let ceiling = window.ceiling(under: condition.conjuncts) {
+        rows = try CeilingSource(state, rows, ceiling.item.slot, atMost: ceiling.value)
+      }
+      return try FilterSource(state, rows, condition, over: own)
     case .gate(let input, let condition): return try GateSource(state, try source(of: input), condition)
     case .project(let input, let items): return try ProjectSource(state, try source(of: input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try source(of: input))

@@ -36,10 +36,7 @@ extension Planner {
     } else if let count = enoughWithPeers(window, above) {
       child = self.limit(.sort(window.input, keys), .constant(.int(count), .int8), nil, keys, needed: inner)
     } else {
-      let stopsEarly = limit != nil && Planner.satisfies(keys, wanted) && WindowReach(window) != nil
-      // `rank() = 1` lets a few rows of each partition through, however long that is.
-      let asksNumbers = window.items.contains { $0.counting != nil && slots(above).contains($0.slot) }
-      let taken = stopsEarly && !asksNumbers ? limit.map { above.reduce($0) { $0 / max(selectivity($1), 1e-6) } } : nil
+      let taken = rowsTaken(of: window, above, limit: Planner.satisfies(keys, wanted) ? limit : nil)
       let enough = last.map { FirstRows(groups: window.partition, order: window.order, count: Int($0)) }
       child = plan(
         telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,
@@ -54,6 +51,25 @@ extension Planner {
       PlanNode(
         .window(node, child, saved: saved.sorted()), rows: child.rows, startup: child.startup, cost: cost,
         order: child.order), of: .window(window), having: below, by: above, needed: needed)
+  }
+
+  /// How many of its input's rows a window is expected to read under `filters`; nil: all.
+  private func rowsTaken(of window: WindowNode, _ filters: [TypedExpression], limit: Double?) -> Double? {
+    guard WindowReach(window) != nil else { return nil }
+    if let ceiling = window.ceiling(under: filters), let key = window.order.first?.expression {
+      var (last, peers) = (100.0, 1.0)
+      if case .int(let known)? = folded(withValues(ceiling.value)).constantValue { last = Double(max(known, 1)) }
+      if let slot = key.columnSlot, let column = tableColumn(slot), let values = distinctValues(key) {
+        peers = rows(column.0) / max(values, 1)
+      }
+      return ceiling.item.counting == .denseRank ? last * peers : last + peers
+    }
+    // `rank() = 1` lets a few rows of each partition through, however long that is.
+    let asked = slots(filters)
+    guard let limit, !window.items.contains(where: { $0.counting != nil && asked.contains($0.slot) }) else {
+      return nil
+    }
+    return filters.reduce(limit) { $0 / max(selectivity($1), 1e-6) }
   }
 
   /// Whether a condition reads the slots of `rows` only within `keys`, so that rows with the same keys pass or fail together.

@@ -36,6 +36,39 @@ struct WindowReach {
   }
 }
 
+extension WindowNode {
+  /// `dense_rank() OVER (ORDER BY …) <= 3`: a call whose value never falls, and the greatest that the filters may let through.
+  func ceiling(under filters: [TypedExpression]) -> (item: Item, value: TypedExpression)? {
+    guard partition.isEmpty else { return nil }
+    for (sign, left, right) in filters.compactMap({ $0.comparison }) {
+      for (sign, subject, value) in [(sign, left, right), (sign.flipped, right, left)]
+      where [.equal, .less, .lessOrEqual].contains(sign) && value.isGivenInteger {
+        if let item = items.first(where: { $0.slot == subject.columnSlot && neverFalls($0) }) { return (item, value) }
+      }
+    }
+    return nil
+  }
+
+  private func neverFalls(_ item: Item) -> Bool {
+    guard case .aggregate(let function) = item.call.function, case .count = function.shape else {
+      return item.counting != nil
+    }
+    return !frame.startMoves && frame.key == nil && frame.exclusion == nil
+  }
+}
+
+extension TypedExpression {
+  /// Whether it is a whole number that can be had without an error, and is the same for all rows.
+  fileprivate var isGivenInteger: Bool {
+    guard [TypeID.int2, .int4, .int8].contains(type.id) else { return false }
+    switch node {
+    case .parameter: return true
+    case .cast(let inner, _): return type.id == .int8 && type.domain == 0 && inner.isGivenInteger
+    default: return constantValue != nil
+    }
+  }
+}
+
 extension WindowNode.Frame {
   var startMoves: Bool { if case .unboundedPreceding = start { false } else { true } }
   /// Whether it ends some way behind the current row.

@@ -22,6 +22,28 @@ import Testing
     #expect(plan("SELECT \(calls) FROM t").count { $0.contains("WindowAgg") } == 2)
   }
 
+  /// The row in the middle fails if it is read.
+  @Test(arguments: [
+    ("dense_rank() OVER w", "n = 3", "2"), ("dense_rank() OVER w", "$1 >= n", "5"), ("count(*) OVER w", "n < 6", "5"),
+    ("row_number() OVER w", "n <= $1", "3"), ("rank() OVER w", "n BETWEEN 2 AND $1", "2"),
+  ])
+  func aWindowEndsWhereItsCountIsTooGreat(_ call: String, _ condition: String, _ count: String) {
+    let lines = session.lines(
+      """
+      PREPARE p (int) AS SELECT count(next) FROM (
+        SELECT \(call) AS n, lead(1 / (id - 2500)) OVER w AS next FROM t WINDOW w AS (ORDER BY owner)) x WHERE \(condition);
+      EXECUTE p (3)
+      """)
+    #expect(lines.last == count, "\(lines)")
+  }
+
+  @Test func aCountThatFallsEndsNoWindow() {
+    for window in ["ORDER BY id ROWS BETWEEN CURRENT ROW AND 9 FOLLOWING", "PARTITION BY kind ORDER BY id"] {
+      let count = session.lines("SELECT count(*) FROM (SELECT count(*) OVER (\(window)) n FROM t) x WHERE n <= 2").last
+      #expect(count == (window.hasPrefix("ORDER") ? "2" : "6"))
+    }
+  }
+
   @Test func pairsAreFoundByTheColumnThatTellsMore() {
     let pairs = (1...20).map { "(\($0 % 3), \($0))" }.joined(separator: ", ")
     #expect(plan("SELECT * FROM t WHERE (kind, owner) IN (\(pairs))").contains { $0.contains("t_owner_idx") })
