@@ -123,6 +123,8 @@ import Transactions
     let fixture = try Fixture()
     _ = fixture.session.lines("CREATE TABLE gone (id int PRIMARY KEY)")
     _ = fixture.session.lines("INSERT INTO gone SELECT generate_series(1, 20000)")
+    // Rows that came and went within a memtable are passed in a few steps.
+    try fixture.sql.engine.flush()
     _ = fixture.session.lines("DELETE FROM gone WHERE id > 1")
     let transaction = try fixture.sql.manager.begin(TransactionOptions(isReadOnly: true))
     defer { transaction.rollback() }
