@@ -134,6 +134,19 @@ import Testing
     if let hold { #expect(try engine.entries(.all, at: hold.version).count == 52) }
   }
 
+  @Test func leavesThatArePassedOftenBringAFlush() throws {
+    let engine = try engine(evenKeys: 100)
+    try engine.apply(2, 2, [(1000..<19_000).map { .delete(Self.key($0)) }])
+    engine.publish(Version(2))
+    for round in 0..<1500 {
+      if round == 100 { #expect(engine.statistics.memtableEntries == 18_000) }
+      // A new beginning each time, so that no gap is known.
+      #expect(try engine.entries(KeyRange(lower: Self.key(999) + Self.key(round), upper: [2]), at: Version(2)).isEmpty)
+      while try engine.work() {}
+    }
+    #expect(engine.statistics.memtableEntries == 0)
+  }
+
   @Test func aFiltersErrorsKeepNoDeletions() throws {
     let engine = try engine(evenKeys: 10_000)
     let gone = (0..<10_000).filter { $0 % 2 == 1 || $0 % 1000 == 0 }
