@@ -261,6 +261,7 @@ package final class TableDescriptor: Sendable {
     layout = RowLayout(types: record.columns.map(\.type), missing: record.columns.map(\.missing))
     live = record.columns.filter { !$0.isDropped }
     livePlaces = live.map(\.place)
+    // No key path: one with a subscript is built anew for each table.
     uniquePlaces = indexes.filter { $0.isUnique && $0.predicate == nil && $0.keys.count == 1 }
       .compactMap { index in index.keys[0].column.map { $0 - 1 } }
   }

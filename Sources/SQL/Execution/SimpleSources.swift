@@ -74,6 +74,7 @@ final class CeilingSource: EvaluatingSource {
   private let input: RowSource
   private let slot: FrameSlot
   private let ceiling: CompiledExpression
+  private var greatest = Int64.min
 
   init(_ state: ExecutionState, _ input: RowSource, _ slot: FrameSlot, atMost ceiling: TypedExpression) throws(SQLError)
   {
@@ -84,13 +85,11 @@ final class CeilingSource: EvaluatingSource {
   }
   override func open() throws(SQLError) {
     refresh()
+    let value = unsafe try ceiling.value(frame, &context)
+    greatest = value.isNull ? .min : value.int
     try input.open()
   }
-  override func next() throws(SQLError) -> Bool {
-    guard try input.next() else { return false }
-    let greatest = unsafe try ceiling.value(frame, &context)
-    return !greatest.isNull && frame[slot].int <= greatest.int
-  }
+  override func next() throws(SQLError) -> Bool { try input.next() && frame[slot].int <= greatest }
   override func close() { input.close() }
 }
 
