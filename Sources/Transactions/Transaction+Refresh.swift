@@ -36,7 +36,7 @@ internal import Synchronization
 //    theirs need not wait for T any longer: T now sees everything that they see.
 // 7. At repeatable read a check for a duplicate or a foreign key looks at the newest version under a lock. While the lock
 //    is held what was found stays true. A rollback to a savepoint gives the lock back: from then on the key counts as read.
-//    What was looked at without a lock counts as read at once.
+//    What was looked at without a lock counts as read at once. Where such keys were staged, the rollback ends all moving.
 // 8. A key that T has locked was not changed since S when it was locked, or S has moved past the change; and cannot be
 //    changed by others since. So a lock that is held needs no second look at V.
 
@@ -114,6 +114,7 @@ extension Transaction {
     emptied = EmptiedKeys()
     metadata.removeLast(metadata.count - mark.metadataCount)
     moves.removeLast(moves.count - mark.moveCount)
+    try returnStaged(to: mark.writes, keepsLocks: true)
     unsafe statement?.repetitions += 1
     state = .active
     return .again

@@ -413,7 +413,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   }
 
   @inline(__always)
-  private func noteRead(_ key: UnsafeRawBufferPointer, isThere: Bool) {
+  func noteRead(_ key: UnsafeRawBufferPointer, isThere: Bool) {
     if unsafe remembersReads && (isThere || !manager.options.isMutated(CertifierMutant.forgetsMisses)) {
       unsafe footprint.addPoint(key)
     }

@@ -76,7 +76,7 @@ package struct TransactionManagerOptions: Sendable {
   package var claimThreshold = 1024
   /// From so many written keys on, writes that need no lock are sorted before they are taken in (DeferredWrites.swift).
   package var deferringThreshold = 1024
-  /// From so much memory on, what a transaction at read committed has written is staged (Staging/StagedWrites.swift).
+  /// From so much memory on, what a transaction has written is staged (Staging/StagedWrites.swift).
   package var stagingSizeBytes = 32 << 20
   /// The memory that one transaction's writes may take where they are not staged. A batch may have 1 GiB (`WriteBatch`), of
   /// which keys alone take several times as much here.

@@ -6,7 +6,10 @@ import Testing
 /// Transactions that write more than their memory holds: statements do what they always do.
 @Suite struct LargeTransactionTests {
   /// - Parameter stagingSizeBytes: from where on what a transaction writes is in the store before it commits.
-  static func open(_ disk: SimulatedDisk? = nil, stagingSizeBytes: Int = 20_000) throws -> Database {
+  static func open(
+    _ disk: SimulatedDisk? = nil, stagingSizeBytes: Int = 20_000, _ isolation: IsolationLevel = .readCommitted,
+    memorySizeBytes: Int = 4 << 30
+  ) throws -> Database {
     var tuning = CoreTuning()
     tuning.log.firstSegmentSizeBytes = 256 << 10
     tuning.log.segmentSizeBytes = 1 << 20
@@ -14,18 +17,23 @@ import Testing
     tuning.transactions.stagingSizeBytes = stagingSizeBytes
     tuning.transactions.claimThreshold = 16
     tuning.engine = { $0.memtableSizeBytes = 256 << 10 }
+    tuning.transactions.transactionSizeBytes = memorySizeBytes
+    var options = DatabaseOptions()
+    options.defaultIsolation = isolation
     return try Database.open(
-      at: "/db", DatabaseOptions(), disk: disk ?? SimulatedDisk(seed: 1), clock: LinuxClock(), tuning: tuning)
+      at: "/db", options, disk: disk ?? SimulatedDisk(seed: 1), clock: LinuxClock(), tuning: tuning)
   }
+
+  private static let levels: [IsolationLevel] = [.readCommitted, .repeatableRead, .serializable]
 
   /// How many rows there are, the sums of both numbers, how many texts, and the first.
   private static func summary(_ session: Session) throws -> String? {
     try session.query("SELECT concat_ws(' ', count(*), sum(id), sum(u), count(DISTINCT v), min(v)) FROM t")[0][0].text
   }
 
-  @Test func statementsOfManyRows() throws {
+  @Test(arguments: levels) func statementsOfManyRows(isolation: IsolationLevel) throws {
     let disk = SimulatedDisk(seed: 2)
-    let database = try Self.open(disk)
+    let database = try Self.open(disk, isolation, memorySizeBytes: 300_000)
     let session = try database.makeSession()
     _ = try session.execute("CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE, v text)")
     _ = try session.execute("INSERT INTO t SELECT g, -g, 'v' || g % 7 FROM generate_series(1, 4000) g")
@@ -43,8 +51,8 @@ import Testing
   }
 
   /// Everything in one block: a table that it makes, rows that it changes again, and what it takes back.
-  @Test func oneBlockOfMuchWork() throws {
-    let database = try Self.open()
+  @Test(arguments: levels) func oneBlockOfMuchWork(isolation: IsolationLevel) throws {
+    let database = try Self.open(nil, isolation)
     let session = try database.makeSession()
     _ = try session.execute(
       """
@@ -76,8 +84,8 @@ import Testing
     #expect(try other.query("SELECT count(*) FROM t WHERE v = 'a1'")[0][0] == 100)
   }
 
-  @Test func aDuplicateIsFoundInWhatWasWrittenBefore() throws {
-    let database = try Self.open()
+  @Test(arguments: levels) func aDuplicateIsFoundInWhatWasWrittenBefore(isolation: IsolationLevel) throws {
+    let database = try Self.open(nil, isolation)
     let session = try database.makeSession()
     _ = try session.execute("CREATE TABLE t (id int PRIMARY KEY, u int)")
     let error = #expect(throws: DatabaseError.self) {
@@ -90,14 +98,29 @@ import Testing
     #expect(try session.query("SELECT count(*) FROM t")[0][0] == 3000)
   }
 
-  @Test func whatIsPreparedMustFitIntoMemory() throws {
-    let database = try Self.open()
+  /// The last row has changed behind the snapshot, which the update learns when all others are staged.
+  @Test(arguments: levels.dropFirst()) func aLargeUpdateIsRunAgain(isolation: IsolationLevel) throws {
+    let database = try Self.open(nil, isolation)
+    let (session, other) = (try database.makeSession(), try database.makeSession())
+    _ = try session.execute("CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE, v text); CREATE TABLE note (id int)")
+    _ = try session.execute("INSERT INTO t SELECT g, g, 'a' FROM generate_series(1, 2000) g")
+    _ = try session.execute("BEGIN; INSERT INTO note VALUES (1)")
+    _ = try other.execute("UPDATE t SET v = 'b' WHERE id = 2000; DELETE FROM t WHERE id = 1999")
+    _ = try session.execute("UPDATE t SET u = u + 10000, v = v || 'x'; COMMIT")
+    #expect(try Self.summary(other) == "1999 1999001 21989001 2 ax")
+    #expect(try other.query("SELECT count(*) FROM note")[0][0] == 1)
+  }
+
+  @Test(arguments: levels) func whatIsPreparedMustFitIntoMemory(isolation: IsolationLevel) throws {
+    let database = try Self.open(nil, isolation, memorySizeBytes: 1 << 20)
     let session = try database.makeSession()
-    _ = try session.execute("CREATE TABLE t (id int PRIMARY KEY)")
-    _ = try session.execute("BEGIN; INSERT INTO t SELECT g FROM generate_series(1, 3000) g")
+    _ = try session.execute("CREATE TABLE t (id int PRIMARY KEY, v text)")
+    _ = try session.execute("BEGIN; INSERT INTO t SELECT g FROM generate_series(1, 1000) g; PREPARE TRANSACTION 'fits'")
+    _ = try session.execute("COMMIT PREPARED 'fits'")
+    _ = try session.execute("BEGIN; INSERT INTO t SELECT g, repeat('v', 500) FROM generate_series(1001, 4000) g")
     let error = #expect(throws: DatabaseError.self) { _ = try session.execute("PREPARE TRANSACTION 'p'") }
     #expect(error?.sqlState == "54000")
     _ = try? session.execute("ROLLBACK")
-    #expect(try session.query("SELECT count(*) FROM t")[0][0] == 0)
+    #expect(try session.query("SELECT count(*) FROM t")[0][0] == 1000)
   }
 }

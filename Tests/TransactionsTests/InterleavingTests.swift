@@ -122,7 +122,47 @@ struct Counts: CustomStringConvertible {
     interleaver.database.expectEmpty()
   }
 
-  /// The same, where half of the transactions are prepared and end later, or are rolled back after all.
+  /// The same where each row goes to the store as it is written, with locks in the lock table or staged with their keys.
+  @Test(arguments: [IsolationLevel.serializable, .repeatableRead], [0, 1024])
+  func stagedTriples(isolation: IsolationLevel, claimThreshold: Int) throws {
+    var options = TransactionManagerOptions()
+    options.claimThreshold = claimThreshold
+    let counts = try Self.staged(isolation, options, seed: 26 + UInt64(claimThreshold))
+    Self.check(counts, "staged triples at \(isolation)")
+    #expect(counts.moves > 5 && counts.commits > counts.runs)
+  }
+
+  /// Where even two keys are too many to be told apart, more is taken for a conflict, and nothing is missed.
+  @Test func stagedKeysThatAreMerged() throws {
+    var options = TransactionManagerOptions()
+    (options.claimThreshold, options.readsPerTransaction) = (0, 1)
+    let counts = try Self.staged(.serializable, options, seed: 27)
+    #expect(counts.anomalies == 0, "\(counts.examples)")
+    #expect(counts.cycles > 0 && counts.commits > counts.runs)
+  }
+
+  /// In every other hundred of the runs some are prepared.
+  private static func staged(
+    _ isolation: IsolationLevel, _ options: TransactionManagerOptions, seed: UInt64
+  ) throws -> Counts {
+    var (options, counts, random) = (options, Counts(), SeededRandomness(seed: seed))
+    options.stagingSizeBytes = 0
+    for round in 0..<count(2000, 40 / min(share, 20)) {
+      let interleaver = try Interleaver(isolation, options: options)
+      interleaver.prepares = round % 2 == 1
+      for _ in 0..<100 {
+        let (programs, schedule) = randomRun(&random, transactions: 3, isHeld: interleaver.prepares)
+        let result = try interleaver.run(programs, schedule, keyCount: 4, present: [0, 1])
+        counts.add(result, programs, schedule, isSnapshot: isolation == .repeatableRead)
+        // Each staged commit leaves a memtable that waits.
+        while try interleaver.database.engine.work() {}
+      }
+      interleaver.database.expectEmpty()
+    }
+    return counts
+  }
+
+  /// The random triples, where half of the transactions are prepared and end later, or are rolled back after all.
   @Test func randomTriplesOfWhichSomeArePrepared() throws {
     let interleaver = try Interleaver(.serializable)
     interleaver.prepares = true

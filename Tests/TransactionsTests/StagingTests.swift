@@ -6,7 +6,7 @@ import Transactions
 
 /// Transactions whose writes are in the store before they commit: whoever meets one cannot tell the difference.
 @Suite struct StagingTests {
-  private static func database(_ sizeBytes: Int = 0, claimThreshold: Int = 0) throws -> TestDatabase {
+  static func database(_ sizeBytes: Int = 0, claimThreshold: Int = 0) throws -> TestDatabase {
     var options = TransactionManagerOptions()
     options.stagingSizeBytes = sizeBytes
     options.claimThreshold = claimThreshold
@@ -14,7 +14,7 @@ import Transactions
   }
 
   /// How many records are staged, of whomever.
-  private static func stagedCount(_ database: TestDatabase) throws -> Int {
+  static func stagedCount(_ database: TestDatabase) throws -> Int {
     let hold = database.engine.retainVisible()
     defer { database.engine.release(hold) }
     let cursor = try database.engine.makeCursor(KeyRange(prefix: [StagedWrite.space]), at: hold.version)
@@ -23,7 +23,7 @@ import Transactions
     return count
   }
 
-  private static func load(_ transaction: Transaction, _ keys: [String], _ value: String) throws {
+  static func load(_ transaction: Transaction, _ keys: [String], _ value: String) throws {
     for key in keys {
       try transaction.put(key, value)
       try transaction.makeRoom()
@@ -249,18 +249,6 @@ import Transactions
     let after = try database.begin()
     #expect(try after.scan("a", "z") == "c=1 d=1 e=1")
     after.rollback()
-    database.expectEmpty()
-  }
-
-  /// What has to be remembered until the commit stays in memory.
-  @Test(arguments: [IsolationLevel.repeatableRead, .serializable]) func strictLevelsStayInMemory(
-    isolation: IsolationLevel
-  ) throws {
-    let database = try Self.database()
-    let loader = try database.begin(isolation)
-    try Self.load(loader, ["a", "b"], "1")
-    #expect(try Self.stagedCount(database) == 0)
-    try loader.commit()
     database.expectEmpty()
   }
 

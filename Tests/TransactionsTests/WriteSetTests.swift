@@ -48,6 +48,8 @@ import Transactions
       options.stagingSizeBytes = sizeBytes
       options.claimThreshold = threshold
       try Self.match(seed &+ UInt64(place) &* 100, spread, steps, options, isolation: .readCommitted)
+      let strict: IsolationLevel = (seed &+ UInt64(place)) % 2 == 0 ? .repeatableRead : .serializable
+      try Self.match(seed &+ UInt64(place) &* 100 &+ 50, spread, steps, options, isolation: strict)
     }
   }
 

@@ -229,7 +229,7 @@ extension SQLSession {
     _ foreign: PreparedForeignKey, _ values: [Datum], _ own: Transaction
   ) throws(SQLError) {
     let snapshot = try sqlErrors { () throws(TransactionError) in try own.snapshot }
-    guard database.manager.visibleVersion > snapshot else { return }
+    guard database.manager.visibleVersion > snapshot, !own.isNewest(snapshot) else { return }
     func count(_ asOf: Version?) throws(SQLError) -> Int {
       let database = self.database
       let id = self.id

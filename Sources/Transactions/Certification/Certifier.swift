@@ -283,8 +283,8 @@ struct Certifier: ~Copyable {
         for position in unsafe 0..<readers.count { unsafe addReader(readers[position], key.keyBytes, snapshot) }
       }
     }
-    for index in unsafe 0..<footprint.writtenIntervals.count {
-      unsafe findWrites(of: footprint.writtenIntervals[index], snapshot: snapshot)
+    if unsafe !footprint.writtenIntervals.isEmpty {
+      unsafe findWrites(in: footprint.writtenIntervals, snapshot: snapshot)
     }
   }
 
@@ -309,14 +309,29 @@ struct Certifier: ~Copyable {
     unsafe reachedFrom = node
   }
 
-  /// An interval was deleted: rare, and looks at every node.
-  private mutating func findWrites(of interval: FootprintInterval, snapshot: UInt64) {
+  /// Intervals were deleted, or stand for very many keys: rare, and looks at every node, once. A load has a thousand of them, and
+  /// all who have committed in its minutes are kept.
+  private mutating func findWrites(in intervals: RawList<FootprintInterval>, snapshot: UInt64) {
     for index in unsafe nodes.indices where unsafe nodes[index].isKept {
-      let hasRead =
-        unsafe Certifier.touches(interval, nodes[index].footprint.points)
-        || Certifier.overlaps(interval, nodes[index].footprint.intervals)
-      if hasRead { unsafe addReader(Int32(index), interval.lowerBytes, snapshot) }
+      guard let key = unsafe Certifier.start(ofOneOf: intervals, readIn: nodes[index].footprint) else { continue }
+      unsafe addReader(Int32(index), key, snapshot)
     }
+  }
+
+  private static func start(
+    ofOneOf intervals: RawList<FootprintInterval>, readIn footprint: borrowing Footprint
+  ) -> UnsafeRawBufferPointer? {
+    for index in unsafe 0..<footprint.points.count {
+      let key = unsafe footprint.points[index].keyBytes
+      if unsafe contains(intervals, key) { return unsafe intervals[Footprint.firstReaching(key, intervals)].lowerBytes }
+    }
+    for index in unsafe 0..<footprint.intervals.count {
+      let read = unsafe footprint.intervals[index]
+      if unsafe overlaps(read, intervals) {
+        return unsafe intervals[Footprint.firstReaching(read.lowerBytes, intervals)].lowerBytes
+      }
+    }
+    return nil
   }
 
   /// Whether sorted, disjoint intervals contain `key`.
@@ -330,13 +345,6 @@ struct Certifier: ~Copyable {
   private static func overlaps(_ interval: FootprintInterval, _ others: RawList<FootprintInterval>) -> Bool {
     let index = unsafe Footprint.firstReaching(interval.lowerBytes, others)
     return unsafe index < others.count && interval.reaches(others.pointer(index).pointee.lowerBytes)
-  }
-
-  private static func touches(_ interval: FootprintInterval, _ keys: borrowing RawList<FootprintKey>) -> Bool {
-    for index in unsafe 0..<keys.count where unsafe interval.contains(keys.pointer(index).pointee.keyBytes) {
-      return true
-    }
-    return false
   }
 
   // MARK: Searching

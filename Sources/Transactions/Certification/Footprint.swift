@@ -69,6 +69,8 @@ struct Footprint {
   /// Keys put or deleted, and intervals deleted (or standing for too many keys).
   private(set) var written = unsafe RawList<FootprintKey>()
   private(set) var writtenIntervals = unsafe RawList<FootprintInterval>()
+  /// Written neighbours that share so many bytes have been merged.
+  private var mergedPrefix = Int.max
 
   /// Intervals that are handed to the certifier, which takes them in under the sequencer's latch.
   private static let sealedIntervals = 1024
@@ -96,12 +98,32 @@ struct Footprint {
   /// Too much was read to remember it exactly.
   @inline(never)
   private mutating func overflow() {
-    guard unsafe givesUp else { return unsafe coarsen() }
+    guard unsafe !givesUp else { return unsafe giveUp() }
+    unsafe coarsen()
+    unsafe dropMergedKeys()
+  }
+
+  /// Forgets what was read, and says so. Only where it `givesUp`.
+  mutating func giveUp() {
     unsafe points.free()
     unsafe intervals.free()
     unsafe table.free()
     unsafe arena.free()
     unsafe isLost = true
+  }
+
+  /// Gives back the memory of keys that end no interval any more, or it would grow with each row of a load.
+  private mutating func dropMergedKeys() {
+    guard unsafe arena.sizeBytes > 4 << 20 else { return }
+    var old = unsafe arena
+    unsafe arena = unsafe Arena()
+    func move(_ keys: RawList<FootprintKey>, _ intervals: RawList<FootprintInterval>) {
+      for index in unsafe 0..<keys.count { unsafe keys[index].key = arena.copy(keys[index].keyBytes).baseAddress }
+      for index in unsafe 0..<intervals.count { unsafe intervals[index] = copy(intervals[index]) }
+    }
+    unsafe move(points, intervals)
+    unsafe move(written, writtenIntervals)
+    unsafe old.free()
   }
 
   /// False if it is there. Otherwise the next point appended is its point.
@@ -189,8 +211,14 @@ struct Footprint {
 
   /// Copies what was written, and puts intervals in order: the last step before the commit. A deletion of a key that was
   /// not there (`isAbsent`: one that the transaction had put itself) changes nothing: it counts as a read.
-  mutating func seal(_ writes: borrowing WriteSet, isAbsent: (UnsafeRawBufferPointer) -> Bool) {
-    let looksUpDeletions = unsafe writes.entries.count <= Footprint.sealedIntervals
+  mutating func seal(
+    _ writes: borrowing WriteSet, _ staged: StagedKeys?, isAbsent: (UnsafeRawBufferPointer) -> Bool
+  ) {
+    let stagedWrites = staged?.writes ?? []
+    let looksUpDeletions = unsafe writes.entries.count + stagedWrites.count <= Footprint.sealedIntervals
+    func add(_ key: UnsafeRawBufferPointer, isDeletion: Bool) {
+      if looksUpDeletions, isDeletion, unsafe isAbsent(key) { unsafe addPoint(key) } else { unsafe addWritten(key) }
+    }
     for index in unsafe 0..<writes.ranges.count {
       let range = unsafe writes.ranges.pointer(index)
       unsafe writtenIntervals.append(
@@ -199,14 +227,9 @@ struct Footprint {
     for index in unsafe 0..<writes.entries.count {
       let entry = unsafe writes.entries.pointer(index)
       guard unsafe entry.pointee.kind != WriteEntry.none else { continue }
-      if looksUpDeletions, unsafe entry.pointee.kind == WriteBatch.Kind.delete.rawValue,
-        unsafe isAbsent(entry.pointee.keyBytes)
-      {
-        unsafe addPoint(entry.pointee.keyBytes)
-        continue
-      }
-      unsafe addWritten(entry.pointee.keyBytes)
+      unsafe add(entry.pointee.keyBytes, isDeletion: entry.pointee.kind == WriteBatch.Kind.delete.rawValue)
     }
+    for (key, isDeletion) in stagedWrites { unsafe withBytes(key) { unsafe add($0, isDeletion: isDeletion) } }
     if unsafe written.count > limit || writtenIntervals.count > limit {
       unsafe Footprint.coarsen(&written, &writtenIntervals, to: max(1, limit / 16))
     } else if unsafe writtenIntervals.count > 1 {
@@ -224,6 +247,20 @@ struct Footprint {
     let key = unsafe arena.copy(key)
     unsafe written.append(
       FootprintKey(hash: keyHash(key), key: key.baseAddress, keyCount: UInt32(truncatingIfNeeded: key.count)))
+  }
+
+  /// Notes ahead of `seal`, in any order, that keys of an interval are written.
+  mutating func addWritten(from first: UnsafeRawBufferPointer, through last: UnsafeRawBufferPointer) {
+    unsafe writtenIntervals.append(interval(first, last, isUpperInclusive: true))
+    guard unsafe writtenIntervals.count > limit else { return }
+    unsafe mergedPrefix = min(mergedPrefix, Footprint.coarsen(&written, &writtenIntervals, to: max(1, limit / 16)))
+    unsafe dropMergedKeys()
+  }
+
+  /// Whether two written keys are as close as others that have been merged.
+  @inline(__always)
+  func wouldMerge(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Bool {
+    unsafe Footprint.sharedPrefix(a, b) >= mergedPrefix
   }
 
   /// Notes a written interval; they come in order and do not overlap.
@@ -245,6 +282,12 @@ struct Footprint {
       upperCount: UInt32(truncatingIfNeeded: upper.count), isUpperInclusive: isUpperInclusive, isUnbounded: false)
   }
 
+  private mutating func copy(_ from: FootprintInterval) -> FootprintInterval {
+    var result = unsafe interval(from.lowerBytes, from.upperBytes, isUpperInclusive: from.isUpperInclusive)
+    unsafe result.isUnbounded = unsafe from.isUnbounded
+    return unsafe result
+  }
+
   // MARK: Coarsening
 
   /// Turns points into intervals until at most half of `limit` intervals are left.
@@ -264,11 +307,6 @@ struct Footprint {
 
   /// Takes in what another covers.
   mutating func absorb(_ other: borrowing Footprint) {
-    func copy(_ from: FootprintInterval) -> FootprintInterval {
-      var result = unsafe interval(from.lowerBytes, from.upperBytes, isUpperInclusive: from.isUpperInclusive)
-      unsafe result.isUnbounded = unsafe from.isUnbounded
-      return unsafe result
-    }
     for index in unsafe 0..<other.points.count {
       let key = unsafe other.points[index].keyBytes
       unsafe intervals.append(interval(key, key, isUpperInclusive: true))
@@ -284,10 +322,11 @@ struct Footprint {
   }
 
   /// Turns keys into intervals of one key, sorts and joins what overlaps, and merges the closest neighbours until at most
-  /// `count` are left.
+  /// `count` are left. Returns how many bytes the least close of those had in common; `Int.max`: none were merged.
+  @discardableResult
   private static func coarsen(
     _ keys: inout RawList<FootprintKey>, _ intervals: inout RawList<FootprintInterval>, to count: Int
-  ) {
+  ) -> Int {
     var sorted: [FootprintInterval] = unsafe []
     unsafe sorted.reserveCapacity(keys.count + intervals.count)
     for index in unsafe 0..<keys.count {
@@ -307,10 +346,11 @@ struct Footprint {
         unsafe joined.append(sorted[index])
       }
     }
-    if unsafe joined.count > count { unsafe joined = unsafe merge(joined, to: count) }
+    let prefix = unsafe joined.count > count ? merge(&joined, to: count) : .max
     unsafe keys.removeAll()
     unsafe intervals.removeAll()
     for index in unsafe 0..<joined.count { unsafe intervals.append(joined[index]) }
+    return prefix
   }
 
   /// The first of sorted, disjoint intervals that ends at or after `key`: the only one that can contain it.
@@ -337,29 +377,36 @@ struct Footprint {
     unsafe interval.isUnbounded = unsafe other.isUnbounded
   }
 
-  /// Merges neighbours across those gaps whose ends share the longest prefixes.
-  private static func merge(_ intervals: [FootprintInterval], to wanted: Int) -> [FootprintInterval] {
-    var shared = [(prefix: Int, gap: Int)]()
-    unsafe shared.reserveCapacity(intervals.count)
-    for gap in unsafe 0..<(intervals.count - 1) {
-      let a = unsafe intervals[gap].upperBytes
-      let b = unsafe intervals[gap + 1].lowerBytes
-      var prefix = 0
-      while unsafe prefix < min(a.count, b.count) && a[prefix] == b[prefix] { prefix += 1 }
-      shared.append((prefix, gap))
+  /// Merges neighbours across those gaps whose ends share the longest prefixes, the first of equal ones; returns the shortest.
+  private static func merge(_ intervals: inout [FootprintInterval], to wanted: Int) -> Int {
+    let shared = unsafe (1..<intervals.count).map {
+      unsafe sharedPrefix(intervals[$0 - 1].upperBytes, intervals[$0].lowerBytes)
     }
-    shared.sort { ($0.prefix, $1.gap) > ($1.prefix, $0.gap) }
-    var isMerged = unsafe [Bool](repeating: false, count: intervals.count)
-    for closest in unsafe shared.prefix(intervals.count - wanted) { isMerged[closest.gap] = true }
-    var result: [FootprintInterval] = unsafe []
-    for index in unsafe 0..<intervals.count {
-      if index > 0 && isMerged[index - 1] {
-        unsafe extend(&result[result.count - 1], to: intervals[index])
+    var counts = [Int](repeating: 0, count: (shared.max() ?? 0) + 1)
+    for prefix in shared { counts[prefix] += 1 }
+    // All gaps of longer prefixes are closed, and `left` of that one.
+    var (shortest, left) = unsafe (counts.count - 1, intervals.count - wanted)
+    while left > counts[shortest] { (shortest, left) = (shortest - 1, left - counts[shortest]) }
+    var last = 0
+    for (gap, prefix) in shared.enumerated() {
+      let next = unsafe intervals[gap + 1]
+      if prefix > shortest || (prefix == shortest && left > 0) {
+        if prefix == shortest { left -= 1 }
+        unsafe extend(&intervals[last], to: next)
       } else {
-        unsafe result.append(intervals[index])
+        last += 1
+        unsafe intervals[last] = unsafe next
       }
     }
-    return unsafe result
+    unsafe intervals.removeSubrange((last + 1)...)
+    return shortest
+  }
+
+  @inline(__always)
+  private static func sharedPrefix(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
+    var prefix = 0
+    while unsafe prefix < min(a.count, b.count) && a[prefix] == b[prefix] { prefix += 1 }
+    return prefix
   }
 
   // MARK: Marks
@@ -420,6 +467,7 @@ struct Footprint {
     } else {
       unsafe writtenIntervals.removeAll()
     }
+    unsafe mergedPrefix = .max
     if unsafe table.capacity > 256 { unsafe table.free() } else { unsafe table.removeAll() }
     if unsafe !keepsSmall || arena.sizeBytes > 4096 { unsafe arena.free() }
   }

@@ -91,7 +91,7 @@ extension TransactionManager {
   /// Step 1: what was read and written is complete.
   func seal(_ transaction: Transaction) {
     guard transaction.ending == nil, let snapshot = unsafe transaction.hold?.version else { return }
-    unsafe transaction.footprint.seal(transaction.writes) { key in
+    unsafe transaction.footprint.seal(transaction.writes, transaction.staged?.keys) { key in
       do throws(StorageError) {
         return unsafe try engine.get(key, at: snapshot, &transaction.lockPin) == nil
       } catch { return false }

@@ -84,7 +84,9 @@ package struct PreparedTransaction: Hashable, Sendable {
 
 extension Transaction {
   /// Whether it has locked `key`, or written it. O(log writes).
-  package func hasLocked(_ key: [UInt8]) -> Bool { unsafe withBytes(key) { unsafe writes.find($0) } != nil }
+  package func hasLocked(_ key: [UInt8]) -> Bool {
+    unsafe withBytes(key) { unsafe writes.find($0) != nil || isStaged($0) }
+  }
 
   /// Appends what the transaction has locked.
   func encodeLocks(into writer: inout ByteWriter) {

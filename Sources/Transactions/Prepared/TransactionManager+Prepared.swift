@@ -35,12 +35,6 @@ extension TransactionManager {
   ) throws(TransactionError) -> Bool {
     try transaction.checkActive()
     precondition(transaction.stamped == nil, "stamped writes name the version of their own transaction's commit")
-    guard transaction.staged == nil else {
-      transaction.rollback()
-      throw .tooLarge(
-        what: "what a transaction has written that is to be prepared", sizeBytes: options.stagingSizeBytes + 1,
-        limitSizeBytes: options.stagingSizeBytes)
-    }
     transaction.settle()
     guard let row = try lockPreparedRow(description.identifier, session: transaction.session) else { return false }
     defer { row.rollback() }
@@ -63,6 +57,8 @@ extension TransactionManager {
   private func write(
     _ transaction: Transaction, _ description: PreparedTransaction, _ row: Transaction
   ) throws(TransactionError) {
+    try transaction.unstage(
+      "the prepared transaction", limitSizeBytes: min(WriteBatch.maximumValueSizeBytes, options.transactionSizeBytes))
     let isCertified = unsafe transaction.isTracked && transaction.safety?.outcome.load() != SnapshotSafety.safe
     let hasWrites = transaction.hasWrites
     if isCertified {

@@ -1,5 +1,6 @@
-// Savepoints, views and cursors show what was written up to an operation, so that is staged at a version of its own. A driver may
-// set a savepoint before each statement and release none: the entries are dealt out to all points in one pass.
+// Savepoints, views, cursors and statements that may be run again want what was written up to an operation, so that is staged at
+// a version of its own. A driver may set a savepoint before each statement and release none: the entries are dealt out to all
+// points in one pass.
 
 /// An operation up to which somebody shows what was written.
 struct ReturnPoint {
@@ -15,6 +16,7 @@ extension Transaction {
     let claimed = Dictionary(savepoints.map { ($0.writes.sequence, $0.locks.claimedCount) }) { first, _ in first }
     var all = Set(claimed.keys)
     for index in unsafe 0..<writes.shown.count { unsafe all.insert(writes.shown[index]) }
+    if let statement = unsafe statement { all.insert(statement.writes.sequence) }
     let ends = all.filter { unsafe $0 > first && $0 < writes.sequence }.sorted()
     guard !ends.isEmpty else { return [] }
     var points = ends.map { ReturnPoint(sequence: $0) }

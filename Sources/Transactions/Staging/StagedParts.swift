@@ -51,6 +51,7 @@ struct StagedParts {
       unsafe try delete(KeyRange(lower: Array(range.startBytes), upper: Array(range.endBytes)))
     }
     var last: UnsafeRawBufferPointer?
+    var run = unsafe StagedKeys.Run()
     while let (identifier, wasLocked) = next() {
       let entry = unsafe writes.entries.pointer(identifier)
       let key = unsafe entry.pointee.keyBytes
@@ -65,12 +66,16 @@ struct StagedParts {
           unsafe try put(key, change.kind, strength, change.value)
           unsafe entry.pointee.stagedStrength = strength
         }
+        if unsafe transaction.isTracked && change.kind != WriteEntry.none {
+          unsafe staged.keys.note(key, change.kind, through: end, &run, &transaction.footprint)
+        }
       } else if unsafe strength != entry.pointee.stagedStrength, wasLocked {
         unsafe try putLock(key, strength)
         unsafe entry.pointee.stagedStrength = strength
       }
     }
     if let last = unsafe last { unsafe staged.noteKey(last) }
+    unsafe run.end(in: &transaction.footprint)
     try commit()
     staged.note(end, at: newest, origin: newest > staged.last.version ? newest : staged.last.origin)
   }
@@ -126,31 +131,40 @@ struct StagedParts {
     try commit()
   }
 
-  /// Makes what is staged what it was at `state`.
-  mutating func restore(_ state: StagedWrites.State) throws(TransactionError) {
+  /// Makes what is staged what it was at `state`; with `keepsLocks` only what is written.
+  mutating func restore(_ state: StagedWrites.State, keepsLocks: Bool = false) throws(TransactionError) {
     // A step that failed may have left more than is known of.
     newest = transaction.manager.visibleVersion
-    guard state.version > .zero else {
-      guard let upper = staged.range.upper else { return }
+    if state.version > .zero || keepsLocks {
+      try restoreRecords(at: state.version, keepsLocks: keepsLocks)
+    } else if let upper = staged.range.upper {
       batch.deleteRange(staged.range.lower, upper)
-      return try commit()
-    }
-    let old = try StagedCursor(transaction, staged, .all, at: state.version, isReverse: false)
-    let new = try StagedCursor(transaction, staged, .all, at: newest, isReverse: false)
-    var hasOld = try old.next()
-    var hasNew = try new.next()
-    while hasOld || hasNew {
-      let comparison = !hasOld ? 1 : !hasNew ? -1 : unsafe compareKeys(old.key, new.key)
-      if comparison > 0 {
-        batch.delete(unsafe staged.prefix + Array(new.key))
-        if batch.estimatedSizeBytes >= Self.partSizeBytes { try commit() }
-      } else if comparison < 0 || old.version != new.version {
-        unsafe try put(old.key, old.record.kind, old.record.strength, old.record.value)
-      }
-      if comparison <= 0 { hasOld = try old.next() }
-      if comparison >= 0 { hasNew = try new.next() }
     }
     try commit()
+    staged.keys.forget(after: state.sequence)
+  }
+
+  private mutating func restoreRecords(at version: Version, keepsLocks: Bool) throws(TransactionError) {
+    let old = try version > .zero ? StagedCursor(transaction, staged, .all, at: version, isReverse: false) : nil
+    let new = try StagedCursor(transaction, staged, .all, at: newest, isReverse: false)
+    var hasOld = try old?.next() ?? false
+    var hasNew = try new.next()
+    while hasOld || hasNew {
+      let comparison = if let old, hasOld { hasNew ? unsafe compareKeys(old.key, new.key) : -1 } else { 1 }
+      let kept = keepsLocks && comparison >= 0 ? unsafe new.record.strength : 0
+      if let old, comparison <= 0 {
+        if comparison < 0 || old.version != new.version {
+          unsafe try put(old.key, old.record.kind, max(old.record.strength, kept), old.record.value)
+        }
+        hasOld = try old.next()
+      } else if kept == 0 {
+        batch.delete(unsafe staged.prefix + Array(new.key))
+        if batch.estimatedSizeBytes >= Self.partSizeBytes { try commit() }
+      } else if unsafe new.record.kind != StagedWrite.nothing {
+        unsafe try put(new.key, StagedWrite.nothing, kept, UnsafeRawBufferPointer(start: nil, count: 0))
+      }
+      if comparison >= 0 { hasNew = try new.next() }
+    }
   }
 
   /// The version of the last part.

@@ -19,14 +19,17 @@ internal import Storage
 // 1. A cursor, a view or a savepoint shows the writes up to an operation. What is in memory is staged in steps that end at such
 //    operations, each a version of the store (`states`), and a snapshot of the store at that version is what they show from
 //    then on. `hold` keeps those versions.
-// 2. Rolling back to a savepoint puts back what was staged then (`StagedParts.restore`).
+// 2. Rolling back to a savepoint puts back what was staged then (`StagedParts.restore`). So does a statement that is run again
+//    over a newer snapshot, but it keeps its locks.
 // 3. Row locks that are noted in the write set alone (LockTable+Claims.swift) are staged with the keys. Whoever meets the claim
 //    looks there. Locks that have a node of the lock table stay, with their keys, in memory: they are few.
 // 4. What does not commit is removed: by a rollback, or, when the leader or the process has gone, before the next one takes
 //    commits for long (`TransactionManager.removeAbandonedStages`). A mark begins with a version, so that the marks of before
 //    are known.
-// 5. Only at read committed, where nobody wants to know at the commit what was read and written. Other levels have all in
-//    memory until they commit; so has who writes a key that has no room for the mark.
+// 5. Parts are at read committed, whatever their transaction's level: they conflict with nobody. What the certifier has to know
+//    of them is kept apart (StagedKeys.swift).
+// 6. Who writes a key that has no room for the mark has all in memory until it commits. What is prepared is one row, and is taken
+//    back into memory for that.
 
 /// What one transaction has staged. Its own, but for what others ask under its claim's latch: `lockStrength`, `hasLocks`.
 ///
@@ -58,6 +61,8 @@ final class StagedWrites: @unchecked Sendable {
   private(set) var count = 0
   /// A step has failed half-way: the store has more than the last state.
   var isTorn = false
+  /// Of a transaction that is certified.
+  var keys = StagedKeys()
   /// Beyond so much memory it is staged again.
   var nextSizeBytes = 0
   /// The versions in `(after, through]` are this transaction's parts, and nobody else's.

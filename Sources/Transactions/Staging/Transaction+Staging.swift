@@ -17,9 +17,7 @@ extension Transaction {
 
   @inline(never)
   private func outgrow() throws(TransactionError) {
-    guard isolation == .readCommitted, unsafe !isTracked && !remembersReads,
-      pendingEntry == nil, state == .active, !staysInMemory
-    else { return }
+    guard pendingEntry == nil, state == .active, !staysInMemory else { return }
     settle()
     guard staged != nil || canBeStaged else {
       staysInMemory = true
@@ -80,7 +78,11 @@ extension Transaction {
     staged.noteStaged()
     claim?.latch.unlock()
     claim?.stage()
-    for index in savepoints.indices { savepoints[index].locks.claimedCount = 0 }
+    for index in savepoints.indices {
+      savepoints[index].locks.claimedCount = 0
+      if !lockedReads.isEmpty { savepoints[index].hasStagedReads = true }
+    }
+    lockedReads = []
     // What the caller has read of it may be in use until the next time.
     staleMemory = old
     usedMemory = nil
@@ -150,6 +152,11 @@ extension Transaction {
     }
   }
 
+  /// Whether a key that memory does not know of was written or locked. Where that cannot be read, it was.
+  func isStaged(_ key: UnsafeRawBufferPointer) -> Bool {
+    do throws(TransactionError) { return unsafe try stagedStrength(key) != nil } catch { return true }
+  }
+
   /// Whether a key that memory does not know of is locked for updating.
   func isGuardedByStage(_ key: UnsafeRawBufferPointer) -> Bool {
     do throws(TransactionError) {
@@ -164,26 +171,69 @@ extension Transaction {
 
   // MARK: Returning
 
-  /// Makes what is staged what it was when `mark` was made, to which the write set has returned; false if that failed.
-  func returnStaged(to mark: WriteSet.Mark) -> Bool {
+  /// Makes what is staged what it was when `mark` was made, to which the write set has returned. After an error nothing may be
+  /// committed before another return has succeeded.
+  ///
+  /// - Parameter keepsLocks: those that were taken since stay, as a statement needs them that is run again.
+  func returnStaged(to mark: WriteSet.Mark, keepsLocks: Bool = false) throws(TransactionError) {
     // What a step has left that failed, the next one sees to.
-    guard let staged, mark.sequence < staged.last.sequence else { return true }
-    let state = staged.state(asOf: mark.sequence)
-    guard staged.isTorn || state.origin != staged.last.origin else { return true }
+    guard let staged, mark.sequence < staged.last.sequence else { return }
+    let (state, wasTorn) = (staged.state(asOf: mark.sequence), staged.isTorn)
+    guard wasTorn || state.origin != staged.last.origin else { return }
     staged.isTorn = true
-    do throws(TransactionError) {
-      var parts = StagedParts(self, staged)
-      // Half an undoing would cost the whole transaction: no cancel and no time limit ends it.
-      try StopSignal.never.attended { () throws(TransactionError) in try parts.restore(state) }
-      unsafe staged.note(writes.sequence, at: parts.version, origin: state.origin)
-    } catch { return false }
+    var parts = StagedParts(self, staged)
+    // Half an undoing would cost the whole transaction: no cancel and no time limit ends it.
+    try StopSignal.never.attended { () throws(TransactionError) in
+      // The locks of a step that failed may be another's by now.
+      if wasTorn && keepsLocks { try parts.restore(staged.last) }
+      try parts.restore(state, keepsLocks: keepsLocks)
+    }
+    unsafe staged.note(writes.sequence, at: parts.version, origin: keepsLocks ? nil : state.origin)
     staged.isTorn = false
     claim?.latch.lock()
     staged.showLocks()
     claim?.latch.unlock()
     unsafe writes.forgetStaged()
-    return true
   }
+
+  /// Takes all that is staged back into memory, unless its keys and values have more than `limitSizeBytes`. After an error only a
+  /// rollback is left.
+  func unstage(_ what: String, limitSizeBytes: Int) throws(TransactionError) {
+    guard let staged else { return }
+    try stage()
+    // Measured first: what is refused is to take no memory.
+    var sizeBytes = 0
+    unsafe try forEachRecord(of: staged) { (key, record) throws(TransactionError) in
+      sizeBytes += unsafe key.count + record.value.count
+      if sizeBytes > limitSizeBytes {
+        throw .tooLarge(what: what, sizeBytes: sizeBytes, limitSizeBytes: limitSizeBytes)
+      }
+    }
+    unsafe try forEachRecord(of: staged) { key, record in
+      claim?.latch.lock()
+      let known = unsafe writes.entries.count
+      let entry = unsafe writes.findOrAdd(key, &arena)
+      if entry == known { unsafe writes.noteStaged(entry, record.strength) }
+      claim?.latch.unlock()
+      if unsafe record.kind == WriteBatch.Kind.put.rawValue { unsafe writes.put(entry, record.value, &values) }
+      if unsafe record.kind == WriteBatch.Kind.delete.rawValue { unsafe writes.delete(entry) }
+    }
+    claim?.latch.lock()
+    dropStaged()
+    claim?.latch.unlock()
+    manager.removeStaged(staged.range)
+  }
+
+  private func forEachRecord(
+    of staged: StagedWrites, _ body: (UnsafeRawBufferPointer, StagedWrite) throws(TransactionError) -> Void
+  ) throws(TransactionError) {
+    guard staged.last.version > .zero else { return }
+    let cursor = try StagedCursor(self, staged, .all, at: staged.last.version, isReverse: false)
+    while try cursor.next() { unsafe try body(cursor.key, cursor.record) }
+  }
+
+  /// Nobody looks for what was staged any more.
+  func dropStaged() { (staged, staleMemory) = (nil, nil) }
 }
 
 /// The memory of writes that are staged: given back when no cursor stands in it any more.

@@ -1,4 +1,4 @@
-internal import Encoding
+package import Encoding
 internal import Storage
 internal import Synchronization
 
@@ -51,10 +51,14 @@ struct KeyGap {
 extension Transaction {
   /// Whether `key`, whose lock this transaction has and of which it says nothing itself, is committed.
   func isThere(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
-    guard isolation != .serializable, let hold = unsafe hold, isNewest(hold.version) else {
+    // At serializable it is the snapshot that is asked.
+    guard let hold = unsafe hold, isolation == .serializable || isNewest(hold.version) else {
       return unsafe try getNewest(key) != nil
     }
-    if unsafe gap.covers(key, newest: hold.version) { return false }
+    if unsafe gap.covers(key, newest: hold.version) {
+      if isolation == .serializable { unsafe noteRead(key, isThere: false) }
+      return false
+    }
     let isThere = unsafe try getNewest(key) != nil
     if gap.note(isThere: isThere) { unsafe try findGap(from: key, at: hold.version) }
     return isThere
@@ -62,7 +66,7 @@ extension Transaction {
 
   /// Whether nothing later is committed, or applied and about to be, but what this transaction has staged itself.
   @inline(__always)
-  func isNewest(_ version: Version) -> Bool {
+  package func isNewest(_ version: Version) -> Bool {
     let visible = manager.visibleVersion
     let applied = manager.applied.load(ordering: .acquiring)
     if visible == version && applied <= version.rawValue { return true }

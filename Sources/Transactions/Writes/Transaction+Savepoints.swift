@@ -25,7 +25,8 @@ extension Transaction {
     if manager.options.isMutated(CertifierMutant.forgetsReadsOfSavepoints) { unsafe footprint.truncate(to: mark.reads) }
     unsafe writes.rollback(to: mark.writes)
     emptied.goBack(to: mark.writes.sequence)
-    let isWhole = returnStaged(to: mark.writes)
+    let isWhole = (try? returnStaged(to: mark.writes)) != nil
+    if mark.hasStagedReads { unsafe footprint.giveUp() }
     metadata.removeLast(metadata.count - mark.metadataCount)
     moves.removeLast(moves.count - mark.moveCount)
     unlock(downTo: mark.locks, hasUnstaged: staged != nil)
@@ -99,4 +100,6 @@ struct SavepointState {
   var metadataCount: Int
   var moveCount: Int
   var reads: Footprint.Mark
+  /// Some of `Transaction.lockedReads` were staged since, and cannot be named any more.
+  var hasStagedReads = false
 }

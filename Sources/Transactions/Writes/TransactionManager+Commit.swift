@@ -38,14 +38,17 @@ extension TransactionManager {
     transaction.settle()
     if unsafe transaction.isTracked {
       transaction.noteOpenCursors()
-      seal(transaction)
+      if transaction.staged == nil { seal(transaction) }
     }
     guard transaction.hasWrites else {
       try commitReadOnly(transaction)
       return nil
     }
     do throws(TransactionError) {
-      if transaction.staged != nil { try transaction.stage() }
+      if transaction.staged != nil {
+        try transaction.stage()
+        if unsafe transaction.isTracked { seal(transaction) }
+      }
       let batch = unsafe try transaction.encodeBatch()
       unsafe try admit(transaction, batch)
       pace()
@@ -162,8 +165,7 @@ extension TransactionManager {
     transaction.state = state
     transaction.freeMemory()
     if let staged = transaction.staged {
-      transaction.staged = nil
-      transaction.staleMemory = nil
+      transaction.dropStaged()
       removeStaged(staged.range)
     }
     counters.add(.ended)

@@ -57,10 +57,7 @@ extension TransactionManager: StateMachine {
             self.lockTable.unlock(transaction)
           }
           // Who asked for its locks looked there until now.
-          if transaction.staged != nil {
-            transaction.staged = nil
-            transaction.staleMemory = nil
-          }
+          if transaction.staged != nil { transaction.dropStaged() }
           transaction.state = .committed
         }
         unsafe transaction.release()

@@ -1,6 +1,7 @@
 import Foundation
 import Platform
 import SQL
+import Storage
 import Testing
 import Transactions
 
@@ -409,6 +410,20 @@ struct SQLWrites {
       Self.playRandom(&random, runner, count: round % 3 == 0 ? 3 : 2)
     }
     check(runner, "random pairs and triples of up to four statements at \(level)")
+  }
+
+  /// The same where each row goes to the store as it is written.
+  @Test(arguments: ["serializable", "repeatable read"]) func stagedPairsAndTriples(_ level: String) throws {
+    var options = TransactionManagerOptions()
+    (options.stagingSizeBytes, options.claimThreshold) = (0, 1)
+    let runner = try Runner(level, options)
+    var random = SeededRandomness(seed: 34)
+    for round in 0..<(Self.part.map { 10_000 / $0 } ?? 200) {
+      // Each staged commit leaves a memtable that waits.
+      while try runner.test.engine.work() {}
+      Self.playRandom(&random, runner, count: round % 3 == 0 ? 3 : 2)
+    }
+    check(runner, "staged pairs and triples at \(level)")
   }
 
   #if MUTANTS

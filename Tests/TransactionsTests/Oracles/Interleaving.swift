@@ -206,6 +206,7 @@ final class Interleaver {
       if actor.next == actor.program.count {
         try commit(actor, &result)
       } else if try perform(actor.program[actor.next], actor) {
+        try actor.transaction!.makeRoom()
         actor.next += 1
         actor.isBlocked = false
         actor.isGranted = false
@@ -316,6 +317,7 @@ final class Interleaver {
           nextValue += 1
           actor.statement!.append(.write(key: row.key, value: nextValue))
           try transaction.put(bytes(row.key), encode(nextValue))
+          try transaction.makeRoom()
         }
         actor.recorded.operations += actor.statement!
         actor.statement = nil
