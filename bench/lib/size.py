@@ -12,6 +12,7 @@ import targets
 
 MEMORY_MEBIBYTES = 500
 
+LEVELS = ("read committed", "serializable")
 KINDS = 100_003
 TABLES = [
     "CREATE TABLE kinds (id int PRIMARY KEY)",
@@ -36,11 +37,11 @@ def size(options):
         "size", targets.IDLE, "8 clients", 1, ["synod"], lambda world, system: beside_idle(world, sessions),
         f"pgbench -S -M prepared without and beside {sessions} sessions, each of which has run one statement")]
     rows = 50_000_000 if options.large and not options.small else options.rows
-    for position, name in enumerate(STATEMENTS):
+    for position, (level, name) in enumerate((level, name) for level in LEVELS for name in STATEMENTS):
         found.append(cases.Case(
-            "size", f"One transaction of {rows:_} rows, served".replace("_", " "), name, position,
-            ["synod"], lambda world, system, name=name: large(world, rows)[name],
-            f"synod serve --memory {MEMORY_MEBIBYTES}, once; memory is the most that was resident from BEGIN to the end of COMMIT"))
+            "size", f"One transaction of {rows:_} rows, served".replace("_", " "), f"{name}, {level}", position,
+            cases.SQL, lambda world, system, level=level, name=name: large(world, system, level, rows)[name],
+            f"once; synod serve --memory {MEMORY_MEBIBYTES}, whose memory is the most that was resident from BEGIN to the end of COMMIT"))
     return found
 
 
@@ -83,27 +84,29 @@ def beside_idle(world, sessions):
 LARGE = {}
 
 
-def large(world, rows):
+def large(world, system: str, level: str, rows: int) -> dict:
     """The figures of all statements, which run once, though one fails."""
-    if "begun" not in LARGE:
-        LARGE["begun"] = True
-        server = world.start_synod("synod-large", ["--http", "off", "--memory", str(MEMORY_MEBIBYTES)])
+    if (system, level) not in LARGE:
+        LARGE[system, level] = None
+        more = ["--http", "off", "--memory", str(MEMORY_MEBIBYTES)] if system == "synod" else []
+        server = getattr(world, "start_" + system)(system + "-large", more)
         try:
             cases.psql(server, *TABLES)
-            figures = {name: transaction(server, statement, rows // part) for name, (statement, part) in STATEMENTS.items()}
+            figures = {
+                name: transaction(server, level, statement, rows // part) for name, (statement, part) in STATEMENTS.items()}
             found = cases.psql(server, "\\pset tuples_only", "SELECT count(*) FROM other WHERE amount = id + 1")
             if int(found) != rows:
                 raise RuntimeError(f"{int(found)} of {rows} rows are what they should be")
-            LARGE.update(figures)
+            LARGE[system, level] = figures
         finally:
             server.stop()
-            world.directory("synod-large")
-    if STATEMENTS.keys() - LARGE.keys():
+            world.directory(system + "-large")
+    if LARGE[system, level] is None:
         raise RuntimeError("one of the statements has failed")
-    return LARGE
+    return LARGE[system, level]
 
 
-def transaction(server, statement, rows):
+def transaction(server, level: str, statement: str, rows: int) -> dict:
     process = f"/proc/{server.process.pid}"
     # The system forgets the most that the process has had.
     with open(os.path.join(process, "clear_refs"), "w") as file:
@@ -113,11 +116,13 @@ def transaction(server, statement, rows):
         ["awk", f'BEGIN {{ for (i = 0; i < {lines}; i++) printf "%d,%d,%d\\n", i, i * 7919 % {KINDS}, i }}'], stdout=subprocess.PIPE)
     start = time.monotonic()
     try:
-        told = cases.psql(server, "BEGIN", statement, "\\timing on", "COMMIT", stdin=data.stdout)
+        told = cases.psql(server, f"BEGIN ISOLATION LEVEL {level}", statement, "\\timing on", "COMMIT", stdin=data.stdout)
     finally:
         data.stdout.close()
         data.wait()
-    took = time.monotonic() - start
-    with open(os.path.join(process, "status")) as file:
-        most = int(re.search(r"^VmHWM:\s+(\d+) kB", file.read(), re.M).group(1))
-    return {"per_second": rows / took, "memory_mb": most / 1024, "commit_ms": float(re.search(r"Time: ([\d.]+) ms", told).group(1))}
+    figures = {"per_second": rows / (time.monotonic() - start), "commit_ms": float(re.search(r"Time: ([\d.]+) ms", told).group(1))}
+    # PostgreSQL's session was a process of its own, which is gone.
+    if server.name == "synod":
+        with open(os.path.join(process, "status")) as file:
+            figures["memory_mb"] = int(re.search(r"^VmHWM:\s+(\d+) kB", file.read(), re.M).group(1)) / 1024
+    return figures
