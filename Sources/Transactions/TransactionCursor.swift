@@ -246,7 +246,8 @@ package final class TransactionCursor {
   private var ahead: RowBatch?
   private var aheadPosition = 0
 
-  /// The batch borrows its values, so it ends where the rows ahead do, and with an own row that may be a staged one.
+  /// The batch borrows its values, so it ends where the rows ahead do; and with an own row once anything is staged, since the next
+  /// step may let go of the block, or the memory, in which that lies.
   private func merge(into batch: RowBatch, withKeys: Bool) throws(TransactionError) {
     let ahead = self.ahead ?? RowBatch()
     self.ahead = ahead
@@ -275,7 +276,7 @@ package final class TransactionCursor {
         continue
       }
       unsafe batch.add(ownKey, ownValue)
-      if staged != nil { return }
+      if transaction.staged != nil { return }
     }
     batchLimit = max(batchLimit, min(limit * 4, RowBatch.mostRows))
   }

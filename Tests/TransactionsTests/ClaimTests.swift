@@ -118,7 +118,7 @@ import Transactions
     database.expectEmpty()
   }
 
-  /// Locks, writes, savepoints and staging in any order: what the transaction should hold, nobody else gets.
+  /// Locks, writes, savepoints and staging in any order: what the transaction should hold, nobody else gets, and all else is free.
   @Test(arguments: 0..<400)
   func stagingLosesNoLock(seed: Int) throws {
     var random = SeededRandomness(seed: UInt64(seed))
@@ -127,6 +127,8 @@ import Transactions
     let database = try TestDatabase(options: options)
     let loader = try database.begin(.readCommitted)
     var held: [String: UInt8] = [:]
+    // Such a write is staged with the lock that its key got later. Nobody else asks for these keys.
+    var unshared: Set<String> = []
     var marks: [(Savepoint, [String: UInt8])] = []
     for _ in 0..<10 + seed % 80 {
       let (key, strength) = ("k\(random.below(12))", LockStrength.allCases[random.below(4)])
@@ -135,7 +137,9 @@ import Transactions
         try loader.lock(key, strength, .noWait)
         held[key] = max(held[key] ?? 0, strength.rawValue)
         if strength == .update { try loader.put(key, "v") }
-      case 10: _ = try Array(key.utf8).withUnsafeBytes { try loader.insertUnshared($0, $0) }
+      case 10:
+        _ = try Array(key.utf8).withUnsafeBytes { try loader.insertUnshared($0, $0) }
+        unshared.insert(key)
       case 6: marks.append((loader.savepoint(), held))
       case 7, 8:
         guard let (savepoint, before) = marks.last else { continue }
@@ -150,6 +154,9 @@ import Transactions
     for (key, strength) in held {
       let weakestRival = try #require(LockStrength(rawValue: 5 - strength))
       #expect(try other.lock(key, weakestRival, .skipLocked) == .skipped, "seed \(seed), \(key)")
+    }
+    for key in (0..<12).map({ "k\($0)" }) where held[key] == nil && !unshared.contains(key) {
+      #expect(try other.lock(key, .update, .skipLocked) != .skipped, "seed \(seed), \(key)")
     }
     other.rollback()
     loader.rollback()

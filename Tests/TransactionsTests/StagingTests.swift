@@ -162,6 +162,50 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// The second write finds the lock staged, and notes it in memory.
+  @Test func aStagedLockThatWasUsedAgainIsGivenBack() throws {
+    let database = try Self.database()
+    let told = LockTests.Told()
+    let loader = try database.begin(.readCommitted)
+    try Self.load(loader, ["kept"], "1")
+    let savepoint = loader.savepoint()
+    try Self.load(loader, ["a", "b"], "1")
+    for key in ["a", "b", "kept"] { try loader.put(key, "2") }
+    let other = try database.begin(.readCommitted)
+    #expect(try other.lockLater("a", .update, told.note("a")) == nil)
+    loader.rollback(to: savepoint)
+    try #require(told.all == ["a"])
+    #expect(try other.lock("a", .update) == .unchanged)
+    try Self.load(loader, ["c"], "1")
+    #expect(try other.lock("b", .update, .skipLocked) == .unchanged)
+    #expect(try other.lock("kept", .update, .skipLocked) == .skipped)
+    other.rollback()
+    loader.rollback()
+    database.expectEmpty()
+  }
+
+  /// A batch borrows its values: the row that waited for its turn lies in memory that was staged meanwhile.
+  @Test func aBatchKeepsTheMemoryOfItsRows() throws {
+    let database = try Self.database()
+    try database.write(Dictionary(uniqueKeysWithValues: (10..<20).map { ("a\($0)", "old") }))
+    let loader = try database.begin(.readCommitted)
+    let value = String(repeating: "v", count: 2000)
+    try loader.put("b", value)
+    let cursor = try loader.cursor(KeyRange(lower: Array("a".utf8), upper: Array("c".utf8)))
+    let batch = RowBatch()
+    var values: [String] = []
+    while case let count = try cursor.nextRows(into: batch, withKeys: true), count > 0 {
+      // Takes, and writes over, what has been freed.
+      let others = (0..<64).map { [UInt8](repeating: 0, count: 1990 + $0) }
+      withExtendedLifetime(others) { values += (0..<count).map { String(decoding: batch.value($0), as: UTF8.self) } }
+      try Self.load(loader, ["x", "y"], "1")
+    }
+    #expect(values == Array(repeating: "old", count: 10) + [value])
+    cursor.close()
+    loader.rollback()
+    database.expectEmpty()
+  }
+
   /// All are staged in one go, and each has the writes and the locks that came before it.
   @Test func manySavepointsAreStagedAtOnce() throws {
     let database = try Self.database()

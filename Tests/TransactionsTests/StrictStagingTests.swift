@@ -141,6 +141,24 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// It has written nothing, whatever was merged and undone: no read of another leads to it.
+  @Test func whatWasUndoneIsNotPrepared() throws {
+    var options = TransactionManagerOptions()
+    (options.stagingSizeBytes, options.readsPerTransaction) = (0, 2)
+    let database = try TestDatabase(options: options)
+    let (loader, other) = (try database.begin(.serializable), try database.begin(.serializable))
+    _ = (try loader.get("watched"), try other.get("b"))
+    let savepoint = loader.savepoint()
+    try StagingTests.load(loader, ["a", "b", "c", "d"], "undone")
+    loader.rollback(to: savepoint)
+    try other.put("watched", "changed")
+    try other.commit()
+    #expect(
+      try database.manager.prepare(loader, as: PreparedTransaction(identifier: "p", time: 0, number: 1, owner: "")))
+    if case .found(let ending) = try database.manager.openPrepared("p", session: 0) { _ = try ending.rollback() }
+    database.expectEmpty()
+  }
+
   @Test(arguments: IsolationLevel.allCases) func whatIsStagedCanBePrepared(isolation: IsolationLevel) throws {
     let database = try StagingTests.database(claimThreshold: 2)
     try database.write(["b": "old", "gone": "old", "r1": "old"])

@@ -416,7 +416,8 @@ extension SQLSession {
     if portal.rows == nil {
       guard !portal.isComplete else { return nil }
       try portal.checkTypes()
-      portal.depth = savepoints.count
+      (portal.depth, portal.isRunning) = (savepoints.count, true)
+      defer { portal.isRunning = false }
       portal.rows = try rows(
         of: try runner(portal.statement, for: .given(portal.parameters)), portal.parameters, keeps: true)
       portal.tag = "SELECT 0"

@@ -455,6 +455,9 @@ struct Footprint {
     unsafe table.removeAll()
   }
 
+  /// Ahead of `seal`.
+  mutating func removeWrites() { unsafe writtenIntervals.removeAll() }
+
   /// Forgets everything, and keeps small lists for the next user.
   ///
   /// - Parameter keepsSmall: also the memory of the keys, if that is little.

@@ -57,8 +57,7 @@ extension TransactionManager {
   private func write(
     _ transaction: Transaction, _ description: PreparedTransaction, _ row: Transaction
   ) throws(TransactionError) {
-    try transaction.unstage(
-      "the prepared transaction", limitSizeBytes: min(WriteBatch.maximumValueSizeBytes, options.transactionSizeBytes))
+    try transaction.unstage()
     let isCertified = unsafe transaction.isTracked && transaction.safety?.outcome.load() != SnapshotSafety.safe
     let hasWrites = transaction.hasWrites
     if isCertified {

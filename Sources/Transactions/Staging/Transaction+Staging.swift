@@ -187,6 +187,7 @@ extension Transaction {
       // The locks of a step that failed may be another's by now.
       if wasTorn && keepsLocks { try parts.restore(staged.last) }
       try parts.restore(state, keepsLocks: keepsLocks)
+      if !keepsLocks { try listLocks(missingFrom: staged, at: parts.version) }
     }
     unsafe staged.note(writes.sequence, at: parts.version, origin: keepsLocks ? nil : state.origin)
     staged.isTorn = false
@@ -196,19 +197,25 @@ extension Transaction {
     unsafe writes.forgetStaged()
   }
 
-  /// Takes all that is staged back into memory, unless its keys and values have more than `limitSizeBytes`. After an error only a
-  /// rollback is left.
-  func unstage(_ what: String, limitSizeBytes: Int) throws(TransactionError) {
+  /// Entries have copies of the locks that were staged for their keys. Those whose records are gone are put among the locks that
+  /// were claimed last, and so are given back with them.
+  private func listLocks(missingFrom staged: StagedWrites, at version: Version) throws(TransactionError) {
+    guard let claim else { return }
+    for index in unsafe 0..<writes.entries.count {
+      let entry = unsafe writes.entries[index]
+      guard unsafe entry.claimedStrength > 0 && entry.stagedStrength > 0 else { continue }
+      let strength = try reading { () throws(StorageError) in
+        unsafe try staged.record(entry.keyBytes, at: version, &staged.lockPin)?.strength ?? 0
+      }
+      if strength == 0 { unsafe claim.taken.append(UInt32(truncatingIfNeeded: index)) }
+    }
+  }
+
+  /// Takes all that is staged back into memory, to be prepared. After an error only a rollback is left.
+  func unstage() throws(TransactionError) {
     guard let staged else { return }
     try stage()
-    // Measured first: what is refused is to take no memory.
-    var sizeBytes = 0
-    unsafe try forEachRecord(of: staged) { (key, record) throws(TransactionError) in
-      sizeBytes += unsafe key.count + record.value.count
-      if sizeBytes > limitSizeBytes {
-        throw .tooLarge(what: what, sizeBytes: sizeBytes, limitSizeBytes: limitSizeBytes)
-      }
-    }
+    try requireRoom(toPrepare: staged)
     unsafe try forEachRecord(of: staged) { key, record in
       claim?.latch.lock()
       let known = unsafe writes.entries.count
@@ -222,6 +229,28 @@ extension Transaction {
     dropStaged()
     claim?.latch.unlock()
     manager.removeStaged(staged.range)
+    // Now it is known exactly: merged keys may all have been undone, and nobody's read may lead to who writes nothing.
+    unsafe footprint.removeWrites()
+  }
+
+  /// Measures first, so that what is refused takes no memory.
+  private func requireRoom(toPrepare staged: StagedWrites) throws(TransactionError) {
+    let longest = WriteBatch.maximumValueSizeBytes
+    let room = min(manager.options.transactionSizeBytes, max(0, ProcessMemory.limit - max(0, ProcessMemory.taken)))
+    var (rowSizeBytes, memorySizeBytes) = (0, 0)
+    unsafe try forEachRecord(of: staged) { (key, record) throws(TransactionError) in
+      let (isWritten, isLocked) = unsafe (record.kind != StagedWrite.nothing, record.strength > 0)
+      let size = unsafe (isWritten ? key.count + record.value.count + 2 : 0) + (isLocked ? key.count + 2 : 0)
+      rowSizeBytes += size
+      // The row is copied on its way to the log; an entry and a lock's node take about a hundred bytes each.
+      memorySizeBytes += 3 * size + (isLocked ? 200 : 100)
+      guard rowSizeBytes <= longest else {
+        throw .tooLarge(what: "the prepared transaction", sizeBytes: rowSizeBytes, limitSizeBytes: longest)
+      }
+      guard memorySizeBytes <= room else {
+        throw .tooLarge(what: "the prepared transaction's memory", sizeBytes: memorySizeBytes, limitSizeBytes: room)
+      }
+    }
   }
 
   private func forEachRecord(
