@@ -98,6 +98,31 @@ import Testing
     #expect(try session.query("SELECT count(*) FROM t")[0][0] == 3000)
   }
 
+  /// Some thirty runs, more than are merged at once; or as many as a small file takes; or none.
+  @Test(arguments: ["-1", "100", "0"]) func entriesAndRowsAreSortedOnDisk(limit: String) throws {
+    let session = try Self.open(stagingSizeBytes: 4000).makeSession()
+    _ = try session.execute(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, u int, v text);
+      INSERT INTO t SELECT g, g * 7919 % 6007, CASE WHEN g % 1000 = 0 THEN repeat('w', 1500) ELSE 'v' || g % 11 END
+        FROM generate_series(1, 6000) g;
+      SET temp_file_limit = \(limit); SET enable_seqscan = off
+      """)
+    let numbers = (1...6000).map { $0 * 7919 % 6007 }.sorted().map(String.init)
+    func ordered() throws -> [String] { try session.query("SELECT u FROM t ORDER BY u").rows.compactMap { $0[0].text } }
+    _ = try session.execute("CREATE UNIQUE INDEX u ON t (u); CREATE INDEX v ON t (v)")
+    #expect(try ordered() == numbers)
+    #expect(try session.query("SELECT count(*) FROM t WHERE v = 'v3'")[0][0] == 546)
+    // The two lie in the first run and in the last.
+    let error = #expect(throws: DatabaseError.self) {
+      _ = try session.execute("CREATE UNIQUE INDEX ON t ((id * 7919 % 5999))")
+    }
+    #expect(error?.sqlState == "23505")
+    _ = try session.execute("DROP INDEX u; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (u)")
+    #expect(try ordered() == numbers)
+    #expect(try session.query("SELECT sum(id) FROM t WHERE v > 'w'")[0][0] == 21000)
+  }
+
   /// The last row has changed behind the snapshot, which the update learns when all others are staged.
   @Test(arguments: levels.dropFirst()) func aLargeUpdateIsRunAgain(isolation: IsolationLevel) throws {
     let database = try Self.open(nil, isolation)

@@ -6,7 +6,11 @@ internal import Values
 
 // The entries of an index that is being built. Rows come in the order of the table, and each entry would go to another
 // place of the write set, and later of the memtable: a few cache misses each. So entries are collected, sorted and then put
-// in order, in chunks that bound the memory.
+// in order.
+//
+// What outgrows memory waits in sorted runs in a temporary file, which are merged at the end. Put chunk by chunk, each would
+// overlap all tables that are there by then, and be merged with them again and again. That is still done where there is no room
+// for the file, or none to merge more runs.
 
 /// Collects the entries of a new index, and puts them in key order.
 @safe
@@ -18,17 +22,31 @@ final class IndexBuilder {
     var isUnique: Bool
   }
 
+  /// Makes the error for a key that is there already, of the key and the value that were refused.
+  typealias Duplicate = (Bytes, Bytes) throws(SQLError) -> SQLError
+
+  private let session: SQLSession
+  private let transaction: Transaction
   /// Of entries and their bytes. Growing and sorting take up to thrice as much, beside the write set that they go to.
   private let chunkBytes: Int
   /// What an entry counts for, with its share in sorting.
   private static let entrySizeBytes = 48
   private var entries: [Entry] = []
   private var bytes = ByteBuffer(capacity: 1 << 16)
+  /// Rows of key, value, and whether the key is unique.
+  private var runs: SpilledRuns?
+  /// What a row there has beside the bytes of its key and value.
+  private static let rowOverheadBytes = 23
+  /// What it takes to read all of them at once.
+  private var mergeSizeBytes = 0
 
   /// - Parameter count: how many are at work together, and share the memory.
-  init(oneOf count: Int) { chunkBytes = min(96 << 20, ProcessMemory.limit / 24) / count }
+  init(oneOf count: Int, _ runner: DefinitionRunner) {
+    (session, transaction) = (runner.session, runner.transaction)
+    chunkBytes = min(3 * session.database.manager.options.stagingSizeBytes, ProcessMemory.limit / 24) / count
+  }
 
-  /// Whether it is time to write.
+  /// Whether it is time to `makeRoom`.
   var isFull: Bool { bytes.count + entries.count * Self.entrySizeBytes >= chunkBytes }
 
   /// - Parameter isUnique: whether no other row may have the same key.
@@ -44,8 +62,18 @@ final class IndexBuilder {
 
   private func key(_ entry: Entry) -> Bytes { bytes.bytes[entry.offset..<entry.offset + Int(entry.keyCount)] }
 
+  private func value(_ entry: Entry) -> Bytes {
+    let start = entry.offset + Int(entry.keyCount)
+    return bytes.bytes[start..<start + Int(entry.valueCount)]
+  }
+
+  private func forget() {
+    entries.removeAll(keepingCapacity: true)
+    bytes.removeAll()
+  }
+
   /// Deletes what was collected, and forgets it.
-  func erase(_ transaction: Transaction) throws(SQLError) {
+  func erase() throws(SQLError) {
     var meter = StopMeter()
     for entry in entries {
       try meter.spend(64)
@@ -54,31 +82,73 @@ final class IndexBuilder {
         try transaction.makeRoom()
       }
     }
-    entries.removeAll(keepingCapacity: true)
-    bytes.removeAll()
+    forget()
   }
 
-  /// Puts what was collected, and forgets it.
-  ///
-  /// - Parameter duplicate: makes the error for a key that is there already, of the key and the value that were refused.
-  func write(_ transaction: Transaction, _ duplicate: (Bytes, Bytes) throws(SQLError) -> SQLError) throws(SQLError) {
-    let sorted = try RowOrder.sorted(keys: entries.lazy.map(key)).map { entries[Int($0)] }
+  /// Takes what was collected out of memory. More is to come, and `finish` must follow.
+  func makeRoom(_ duplicate: Duplicate) throws(SQLError) {
+    let order = try RowOrder.sorted(keys: entries.lazy.map(key))
+    // Entries that come in their order probably go on so.
+    if runs == nil, !order.indices.allSatisfy({ order[$0] == $0 }), let file = try? session.temporaryFile() {
+      runs = SpilledRuns(file, [.ofBytes], columns: [0], width: 3)
+    }
+    if try !spill(order) { try write(order, duplicate) }
+  }
+
+  /// Puts all that was collected, and forgets it.
+  func finish(_ duplicate: Duplicate) throws(SQLError) {
+    let order = try RowOrder.sorted(keys: entries.lazy.map(key))
+    try write(try spill(order) ? [] : order, duplicate)
+  }
+
+  /// False where there is no room for another run.
+  private func spill(_ order: [Int32]) throws(SQLError) -> Bool {
+    guard let runs, runs.file.hasRoom(for: bytes.count + entries.count * Self.rowOverheadBytes) else { return false }
+    let window = min(32 << 10, chunkBytes / 64)
+    let longest = entries.lazy.map { Int($0.keyCount) + Int($0.valueCount) }.max() ?? 0
+    // The reader has a copy of its row.
+    let need = 2 * (window + longest)
+    guard mergeSizeBytes + need <= chunkBytes else { return false }
+    try runs.add(count: order.count, windowSizeBytes: window) { place, buffer in
+      let entry = entry(at: place, in: order)
+      SpilledRuns.encode(3, &buffer) { $0 == 2 ? Value(entry.isUnique) : Value($0 == 0 ? key(entry) : value(entry)) }
+    }
+    mergeSizeBytes += need
+    forget()
+    return true
+  }
+
+  @inline(__always)
+  private func entry(at place: Int, in order: [Int32]) -> Entry {
+    let (near, far) = (Int(order[min(place + 8, order.count - 1)]), Int(order[min(place + 16, order.count - 1)]))
+    unsafe prefetch(address: key(entries[near]).start)
+    unsafe entries.withUnsafeBufferPointer { unsafe prefetch(address: $0.baseAddress?.advanced(by: far)) }
+    return entries[Int(order[place])]
+  }
+
+  /// Puts what is in memory, and then the runs.
+  private func write(_ order: [Int32], _ duplicate: Duplicate) throws(SQLError) {
     var meter = StopMeter()
-    for (place, entry) in sorted.enumerated() {
+    func put(_ key: Bytes, _ value: Bytes, isUnique: Bool) throws(SQLError) {
       try meter.spend(64)
-      unsafe prefetch(address: key(sorted[min(place + 8, sorted.count - 1)]).start)
-      let key = key(entry)
-      let end = entry.offset + Int(entry.keyCount)
-      let value = bytes.bytes[end..<end + Int(entry.valueCount)]
       let isNew = try sqlErrors { () throws(TransactionError) in
-        if entry.isUnique { return unsafe try transaction.insertUnshared(key.buffer, value.buffer) }
+        if isUnique { return unsafe try transaction.insertUnshared(key.buffer, value.buffer) }
         unsafe try transaction.putUnshared(key.buffer, value.buffer)
         return true
       }
       guard isNew else { throw try duplicate(key, value) }
       try sqlErrors { () throws(TransactionError) in try transaction.makeRoom() }
     }
-    entries.removeAll(keepingCapacity: true)
-    bytes.removeAll()
+    for place in order.indices {
+      let entry = entry(at: place, in: order)
+      try put(key(entry), value(entry), isUnique: entry.isUnique)
+    }
+    forget()
+    guard let runs = runs.take(), runs.count > 0 else { return }
+    // The readers get its memory.
+    (entries, mergeSizeBytes) = ([], 0)
+    bytes = ByteBuffer(capacity: 1 << 16)
+    try runs.begin()
+    while let row = try runs.next() { try put(row[0].bytes, row[1].bytes, isUnique: row[2].bool) }
   }
 }

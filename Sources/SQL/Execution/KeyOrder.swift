@@ -7,6 +7,9 @@ struct KeyOrder {
   let descending: Bool
   let nullsFirst: Bool
 
+  /// That of stored keys.
+  static var ofBytes: KeyOrder { KeyOrder(SortKey(.column(0, .text))) }
+
   init(_ key: SortKey) {
     order = ValueOrder(key.expression.type.id)!
     descending = key.descending

@@ -49,7 +49,7 @@ internal import Values
     defer { withExtendedLifetime(values) {} }
     for (place, key) in keys.enumerated() { values[place] = Value(key) }
     var order = unsafe RowOrder(
-      values.pointer, count: values.count, width: 1, [KeyOrder(SortKey(.column(0, .text)))], [0])
+      values.pointer, count: values.count, width: 1, [.ofBytes], [0])
     return try order.rows(values.count)
   }
 

@@ -36,11 +36,13 @@ final class TemporaryFile {
       hint: "Free some space, or raise work_mem.")
   }
 
+  func hasRoom(for count: Int) -> Bool { sizeBytes + UInt64(count) <= limitBytes }
+
   func append(_ bytes: [UInt8]) throws(SQLError) {
     // Rows that share long values in memory may take far more than work_mem here.
     var meter = StopMeter(watchesMemory: false)
     try meter.spend(bytes.count)
-    guard sizeBytes + UInt64(bytes.count) <= limitBytes else {
+    guard hasRoom(for: bytes.count) else {
       throw SQLError(.configurationLimit, "temporary file size exceeds temp_file_limit")
     }
     do throws(DiskError) { try file.write(bytes, at: sizeBytes) } catch { throw TemporaryFile.failed(error) }
@@ -53,14 +55,18 @@ final class TemporaryFile {
 
 /// Sorted runs and their merge.
 final class SpilledRuns {
-  private let file: TemporaryFile
+  let file: TemporaryFile
   private let orders: [KeyOrder]
   /// The column of each key.
   private let columns: [Int]
   private let width: Int
   private var runs: [RunReader] = []
-  private var heap: [Int] = []
-  private var last = -1
+  /// The keys of each run's next row.
+  private var heads = ValueBuffer(1)
+  /// A tournament: the run whose row comes first of those below a node, or -1. The root is 1, and the runs are the second half.
+  private var winners = [-1, -1]
+  /// Whether the root's row was given.
+  private var isTaken = false
 
   init(_ file: TemporaryFile, _ orders: [KeyOrder], columns: [Int], width: Int) {
     self.file = file
@@ -74,61 +80,86 @@ final class SpilledRuns {
 
   /// Writes the rows of `store` in the given order as a run.
   func add(_ store: RowStore, _ order: [Int32]) throws(SQLError) {
+    try add(count: order.count) { place, buffer in
+      store.lookAhead(from: place, in: order)
+      SpilledRuns.encode(store, Int(order[place]), &buffer)
+    }
+  }
+
+  /// Writes a run of `count` rows, each of which `append` encodes.
+  @inline(__always)
+  func add(
+    count: Int, windowSizeBytes: Int = RunReader.usualWindowSizeBytes, _ append: (Int, inout [UInt8]) -> Void
+  ) throws(SQLError) {
     let start = file.sizeBytes
     var buffer: [UInt8] = []
     buffer.reserveCapacity(1 << 20)
     var meter = StopMeter()
-    for (place, row) in order.enumerated() {
+    for place in 0..<count {
       try meter.spend(64)
-      store.lookAhead(from: place, in: order)
-      SpilledRuns.encode(store, Int(row), &buffer)
+      append(place, &buffer)
       if buffer.count >= 1 << 20 {
         try file.append(buffer)
         buffer.removeAll(keepingCapacity: true)
       }
     }
     try file.append(buffer)
-    runs.append(RunReader(file, start..<file.sizeBytes, max(width, 1)))
+    let reader = RunReader(file, start..<file.sizeBytes, max(width, 1))
+    reader.windowSizeBytes = windowSizeBytes
+    runs.append(reader)
   }
 
   func begin() throws(SQLError) {
-    heap = []
-    for index in runs.indices {
-      if try runs[index].advance() { heap.append(index) }
-    }
-    heap.sort { isBefore($0, $1) }
-    last = -1
+    let count = runs.count
+    heads = ValueBuffer(max(count * orders.count, 1))
+    winners = Array(repeating: -1, count: max(2 * count, 2))
+    for run in 0..<count { try advance(run) }
+    for node in stride(from: count - 1, to: 0, by: -1) { play(node) }
+    isTaken = false
   }
 
-  private func isBefore(_ a: Int, _ b: Int) -> Bool {
-    for (index, order) in orders.enumerated() {
-      let column = columns[index]
-      let result = order.compare(runs[a].values[column], runs[b].values[column])
-      if result != 0 { return result < 0 }
+  /// The next row, valid until the next call.
+  func next() throws(SQLError) -> ValueBuffer? {
+    if isTaken, winners[1] >= 0 {
+      var node = (runs.count + winners[1]) >> 1
+      try advance(winners[1])
+      while node > 0 {
+        play(node)
+        node >>= 1
+      }
     }
-    return a < b
+    isTaken = true
+    return winners[1] < 0 ? nil : runs[winners[1]].values
   }
 
   func next(_ frame: Frame, _ slots: [FrameSlot], from first: Int) throws(SQLError) -> Bool {
-    if last >= 0 {
-      let run = last
-      last = -1
-      if try runs[run].advance() {
-        // Insert by binary search: there are few runs.
-        var low = 0
-        var high = heap.count
-        while low < high {
-          let middle = (low + high) / 2
-          if isBefore(heap[middle], run) { low = middle + 1 } else { high = middle }
-        }
-        heap.insert(run, at: low)
-      }
-    }
-    guard !heap.isEmpty else { return false }
-    let run = heap.removeFirst()
-    for (index, slot) in slots.enumerated() { frame[slot] = runs[run].values[first + index] }
-    last = run
+    guard let values = try next() else { return false }
+    for (index, slot) in slots.enumerated() { frame[slot] = values[first + index] }
     return true
+  }
+
+  private func advance(_ run: Int) throws(SQLError) {
+    let reader = runs[run]
+    let hasRow = try reader.advance()
+    winners[runs.count + run] = hasRow ? run : -1
+    guard hasRow else { return }
+    for (index, column) in columns.enumerated() { heads[run * columns.count + index] = reader.values[column] }
+  }
+
+  @inline(__always)
+  private func play(_ node: Int) {
+    let (a, b) = (winners[2 * node], winners[2 * node + 1])
+    winners[node] = a < 0 ? b : b < 0 || isBefore(a, b) ? a : b
+  }
+
+  @inline(__always)
+  private func isBefore(_ a: Int, _ b: Int) -> Bool {
+    let count = orders.count
+    for index in 0..<count {
+      let result = orders[index].compare(heads[a * count + index], heads[b * count + index])
+      if result != 0 { return result < 0 }
+    }
+    return a < b
   }
 
   static func encode(_ store: RowStore, _ row: Int, _ out: inout [UInt8]) {
@@ -189,8 +220,10 @@ final class SpilledRuns {
   }
 }
 
-/// Reads a run row by row, through a window of a quarter mebibyte. A run may be of several parts, each of whole rows.
+/// Reads a run row by row, through a window. A run may be of several parts, each of whole rows.
 final class RunReader {
+  static let usualWindowSizeBytes = 256 << 10
+  var windowSizeBytes = usualWindowSizeBytes
   private let file: TemporaryFile
   private var parts: ArraySlice<Range<UInt64>>
   private var window: [UInt8] = []
@@ -223,7 +256,7 @@ final class RunReader {
     window.removeFirst(at)
     at = 0
     while window.count < count, let part = parts.first {
-      let wanted = max(count - window.count, 256 << 10)
+      let wanted = max(count - window.count, windowSizeBytes)
       let size = Int(min(UInt64(wanted), UInt64(part.count)))
       window += try file.read(size, at: part.lowerBound)
       let rest = part.lowerBound + UInt64(size)..<part.upperBound

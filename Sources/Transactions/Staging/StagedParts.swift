@@ -51,16 +51,19 @@ struct StagedParts {
       unsafe try delete(KeyRange(lower: Array(range.startBytes), upper: Array(range.endBytes)))
     }
     var last: UnsafeRawBufferPointer?
+    var hasWrites = false
     var run = unsafe StagedKeys.Run()
     while let (identifier, wasLocked) = next() {
       let entry = unsafe writes.entries.pointer(identifier)
       let key = unsafe entry.pointee.keyBytes
       if let greatest = unsafe last, unsafe StagedWrites.space(greatest) != StagedWrites.space(key) {
-        unsafe staged.noteKey(greatest)
+        unsafe staged.noteKey(greatest, hasWrites: hasWrites)
+        hasWrites = false
       }
       unsafe last = unsafe key
       let strength = unsafe entry.pointee.claimedStrength
       if let change = unsafe writes.change(identifier, after: first, through: end) {
+        hasWrites = true
         // What a range deletion covers is gone already.
         if unsafe change.kind != WriteEntry.none || strength > 0 {
           unsafe try put(key, change.kind, strength, change.value)
@@ -74,7 +77,7 @@ struct StagedParts {
         unsafe entry.pointee.stagedStrength = strength
       }
     }
-    if let last = unsafe last { unsafe staged.noteKey(last) }
+    if let last = unsafe last { unsafe staged.noteKey(last, hasWrites: hasWrites) }
     unsafe run.end(in: &transaction.footprint)
     try commit()
     staged.note(end, at: newest, origin: newest > staged.last.version ? newest : staged.last.origin)

@@ -71,6 +71,8 @@ final class StagedWrites: @unchecked Sendable {
   private var greatest: [UInt64: [UInt8]]? = [:]
   /// The same of the space that was asked about last: a load asks about each row.
   private var recent: (space: UInt64, greatest: [UInt8]?)?
+  /// Those of the spaces in which something was written, and not only locked, as the rows are that a load refers to.
+  private var writtenSpaces: Set<UInt64> = []
   /// At which others find the locks.
   private var lockVersion = Version.zero
   /// What the transaction last read of its own; `lockPin` is another so that asking for a lock leaves the answer in place.
@@ -128,10 +130,13 @@ final class StagedWrites: @unchecked Sendable {
   static func space(_ key: UnsafeRawBufferPointer) -> UInt64 { unsafe keyHead(key) >> 24 }
 
   /// Records for keys of a space, up to `key`, are about to be staged.
-  func noteKey(_ key: UnsafeRawBufferPointer) {
+  ///
+  /// - Parameter hasWrites: false where all are locks.
+  func noteKey(_ key: UnsafeRawBufferPointer, hasWrites: Bool) {
     guard greatest != nil else { return }
     recent = nil
     let space = unsafe Self.space(key)
+    if hasWrites { writtenSpaces.insert(space) }
     if let known = greatest?[space], unsafe known.withUnsafeBytes({ unsafe compareKeys($0, key) >= 0 }) { return }
     greatest?[space] = unsafe Array(key)
     if (greatest?.count ?? 0) > Self.mostSpaces { greatest = nil }
@@ -144,6 +149,11 @@ final class StagedWrites: @unchecked Sendable {
     if recent?.space != space { recent = (space, greatest[space]) }
     guard let known = recent?.greatest else { return false }
     return unsafe known.withUnsafeBytes { unsafe compareKeys(key, $0) <= 0 }
+  }
+
+  /// Whether a record for `key` may be more than a lock.
+  func mayHaveWritten(_ key: UnsafeRawBufferPointer) -> Bool {
+    greatest == nil || writtenSpaces.contains(unsafe Self.space(key))
   }
 
   /// Whether there may be records in `range`.

@@ -120,7 +120,7 @@ extension Transaction {
     }
     let state = staged.state(asOf: last)
     if unsafe writes.isRangeDeleted(key, after: state.sequence, asOf: last) { return unsafe .deleted }
-    if !isUnstaged,
+    if !isUnstaged, unsafe staged.mayHaveWritten(key),
       let record = unsafe try reading({ () throws(StorageError) in
         unsafe try staged.record(key, at: state.version, &staged.pin)
       })

@@ -111,12 +111,13 @@ final class GrowingIndexes {
   }
 
   private func writeEntries(isErasing: Bool, of rows: (RowTaker) throws(SQLError) -> Void) throws(SQLError) {
-    let (builders, transaction) = (indexes.map { _ in IndexBuilder(oneOf: indexes.count) }, runner.transaction)
-    func flush(_ place: Int) throws(SQLError) {
-      if isErasing { return try builders[place].erase(transaction) }
-      try builders[place].write(transaction) { (key, value) throws(SQLError) in
+    let builders = indexes.map { _ in IndexBuilder(oneOf: indexes.count, runner) }
+    func flush(_ place: Int, isLast: Bool = false) throws(SQLError) {
+      if isErasing { return try builders[place].erase() }
+      func duplicate(_ key: Bytes, _ value: Bytes) throws(SQLError) -> SQLError {
         unsafe writer.unbuildable(indexes[place], try row(ofEntry: key, value), &evaluator.context)
       }
+      if isLast { try builders[place].finish(duplicate) } else { try builders[place].makeRoom(duplicate) }
     }
     try rows { (row, key, other) throws(SQLError) in
       evaluator.arena.reset()
@@ -126,7 +127,7 @@ final class GrowingIndexes {
       }
       for place in builders.indices where builders[place].isFull { try flush(place) }
     }
-    for place in builders.indices { try flush(place) }
+    for place in builders.indices { try flush(place, isLast: true) }
   }
 
   /// Shows the rows that the other view lacks, or has otherwise, and returns how many.

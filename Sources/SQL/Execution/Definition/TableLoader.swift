@@ -2,10 +2,11 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-/// Fills a table that its transaction has made. Rows that do not come in the order of their keys are sorted, as many at a time as
-/// an index's entries.
+/// Fills a table that its transaction has made. Rows that do not come in the order of their keys are sorted, as an index's entries
+/// are.
 final class TableLoader {
   private let writer: TableWriter
+  private let runner: DefinitionRunner
   private let transaction: Transaction
   /// An exclusion constraint looks at the rows before.
   private let maySort: Bool
@@ -16,6 +17,7 @@ final class TableLoader {
   init(_ table: TableDescriptor, _ runner: DefinitionRunner) throws(SQLError) {
     writer = try TableWriter(table, try runner.session.makeBinder(), sequences: runner.session.database.sequences)
     writer.isBulk = true
+    self.runner = runner
     (transaction, maySort) = (runner.transaction, writer.primary != nil && writer.indexes.isEmpty)
   }
 
@@ -24,10 +26,10 @@ final class TableLoader {
     guard maySort else { return try writer.insert(row, transaction, &context) }
     try writer.check(row, &context)
     let (key, value) = try writer.encode(row, &context)
-    if unordered == nil, key.compare(lastKey.bytes) <= 0 { unordered = IndexBuilder(oneOf: 1) }
+    if unordered == nil, key.compare(lastKey.bytes) <= 0 { unordered = IndexBuilder(oneOf: 1, runner) }
     if let unordered {
       unordered.add(key, value, isUnique: true)
-      if unordered.isFull { try flush(&context) }
+      if unordered.isFull { try unordered.makeRoom { (_, row) throws(SQLError) in try duplicate(row, &context) } }
       return
     }
     lastKey.removeAll()
@@ -39,15 +41,13 @@ final class TableLoader {
   }
 
   func finish(_ context: inout EvaluationContext) throws(SQLError) {
-    try flush(&context)
+    try unordered?.finish { (_, row) throws(SQLError) in try duplicate(row, &context) }
     // The indexes are sorted next, and need the memory.
     unordered = nil
   }
 
-  private func flush(_ context: inout EvaluationContext) throws(SQLError) {
-    guard let primary = writer.primary else { return }
-    try unordered?.write(transaction) { (_, row) throws(SQLError) in
-      writer.unbuildable(primary, try writer.decode(row), &context)
-    }
+  private func duplicate(_ row: Bytes, _ context: inout EvaluationContext) throws(SQLError) -> SQLError {
+    // Only a table that has one is sorted.
+    writer.unbuildable(writer.primary!, try writer.decode(row), &context)
   }
 }
