@@ -186,7 +186,7 @@ extension SQLSession {
       hint: "The transaction might succeed if retried.")
   }
 
-  private func newestCommittedCatalog(_ transaction: Transaction) throws(SQLError) -> CatalogSnapshot {
+  func newestCommittedCatalog(_ transaction: Transaction) throws(SQLError) -> CatalogSnapshot {
     if transaction.isolation == .readCommitted {
       try freshSnapshot()
       return try committedCatalog()

@@ -204,8 +204,20 @@ extension Transaction {
 
   /// First updater wins, for an interval.
   func checkUnchanged(_ range: KeyRange, since snapshot: Version) throws(TransactionError) {
+    guard let newer = try change(in: range, since: snapshot) else { return }
+    unsafe try meet(concurrentUpdate(KeyRange(key: newer.key), newer.version), at: nil)
+  }
+
+  /// Whether others have committed a write in `range` since the snapshot. Counts as no read.
+  package func isChanged(in range: KeyRange) throws(TransactionError) -> Bool {
+    try change(in: range, since: try currentSnapshot()) != nil
+  }
+
+  private func change(
+    in range: KeyRange, since snapshot: Version
+  ) throws(TransactionError) -> (key: [UInt8], version: Version)? {
     let visible = manager.visibleVersion
-    guard visible != snapshot else { return }
+    guard !isNewest(snapshot) else { return nil }
     var newer: (key: [UInt8], version: Version)?
     func look() throws(StorageError) {
       unsafe try manager.engine.forEachVersion(in: range, after: snapshot, upTo: visible) { key, version in
@@ -214,7 +226,7 @@ extension Transaction {
       }
     }
     do throws(StorageError) { try look() } catch { try readAgain(after: error, look) }
-    if let newer { unsafe try meet(concurrentUpdate(KeyRange(key: newer.key), newer.version), at: nil) }
+    return newer
   }
 
   func concurrentUpdate(_ keys: KeyRange, _ version: Version) -> SerializationFailure {

@@ -17,8 +17,7 @@ struct PostponedRewrite {
 extension DefinitionRunner {
   /// Gives the table this record and has its rows follow later; false, with nothing changed, where they cannot wait.
   func postponeRewrite(of table: TableDescriptor, into record: TableRecord) throws(SQLError) -> Bool {
-    // A fixed snapshot is the newest only until the statement takes a number for something: see `lockForChange`.
-    guard transaction.isolation == .readCommitted, inheritanceDepth == 0, try children(table).isEmpty,
+    guard inheritanceDepth == 0, try children(table).isEmpty,
       !table.indexes.contains(where: { $0.readsWholeRows(of: table) }), !computes(table, by: \.callsUsersFunction)
     else { return false }
     try keepOutRowLocks(of: table)

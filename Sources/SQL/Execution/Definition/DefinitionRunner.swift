@@ -239,18 +239,24 @@ final class DefinitionRunner {
     }
     // Nobody else has rows in a table that this transaction has made.
     if transaction.ownSpaces.contains(table.storage.rawValue) { return }
-    // A fixed snapshot must be the newest, or rows that committed since would be missed.
-    let database = session.database
-    let probe = try sqlErrors { () throws(TransactionError) in
-      try database.manager.begin(TransactionOptions(isReadOnly: true))
-    }
-    defer { probe.rollback() }
-    let (newest, own) = try sqlErrors { () throws(TransactionError) in (try probe.snapshot, try transaction.snapshot) }
-    guard newest == own else {
+    guard try showsNewestRows(of: table) else {
       throw SQLError(
         .serializationFailure, "could not serialize access due to concurrent changes",
         detail: "The definition must see every row of \"\(table.name)\", and this transaction's snapshot is older.",
         hint: "Run the transaction again, with the definition first, or at read committed.")
+    }
+  }
+
+  /// Whether a fixed snapshot misses no row that is committed. Another's definition may have given the table rows elsewhere.
+  private func showsNewestRows(of table: TableDescriptor) throws(SQLError) -> Bool {
+    let transaction = self.transaction
+    guard try session.newestCommittedCatalog(transaction).version == session.committedCatalog().version else {
+      return false
+    }
+    let holders = try [table] + catalog().descendants(of: table)
+    return try sqlErrors { () throws(TransactionError) in
+      for holder in holders where try transaction.isChanged(in: KeySpace.range(holder.storage)) { return false }
+      return true
     }
   }
 
