@@ -8,9 +8,8 @@ internal import Values
 // place of the write set, and later of the memtable: a few cache misses each. So entries are collected, sorted and then put
 // in order.
 //
-// What outgrows memory waits in sorted runs in a temporary file, which are merged at the end. Put chunk by chunk, each would
-// overlap all tables that are there by then, and be merged with them again and again. That is still done where there is no room
-// for the file, or none to merge more runs.
+// What outgrows memory is put chunk by chunk. But unique keys would each be looked for among the chunks before, so they wait in
+// sorted runs in a temporary file, as far as there is room, and are merged at the end. For others that costs more than it saves.
 
 /// Collects the entries of a new index, and puts them in key order.
 @safe
@@ -89,7 +88,9 @@ final class IndexBuilder {
   func makeRoom(_ duplicate: Duplicate) throws(SQLError) {
     let order = try RowOrder.sorted(keys: entries.lazy.map(key))
     // Entries that come in their order probably go on so.
-    if runs == nil, !order.indices.allSatisfy({ order[$0] == $0 }), let file = try? session.temporaryFile() {
+    if runs == nil, entries.contains(where: \.isUnique), !order.indices.allSatisfy({ order[$0] == $0 }),
+      let file = try? session.temporaryFile()
+    {
       runs = SpilledRuns(file, [.ofBytes], columns: [0], width: 3)
     }
     if try !spill(order) { try write(order, duplicate) }
