@@ -179,7 +179,7 @@ extension Transaction {
 
   // MARK: Watching
 
-  /// Whether something that the transaction has read (`TransactionOptions.isWatched`) was changed by commits since its
+  /// Whether something that the transaction has read (read only: with `TransactionOptions.isWatched`) was changed by commits since its
   /// snapshot, or too much was read to know. If not, the snapshot is the newest from here on.
   package func hasChanged() throws(TransactionError) -> Bool {
     try checkActive()

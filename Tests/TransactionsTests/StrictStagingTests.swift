@@ -73,6 +73,7 @@ import Transactions
     try other.commit()
     do throws(TransactionError) { return try loader.commit() != nil } catch {
       guard case .serializationFailure(let failure) = error, failure.reason == .cycle else { throw error }
+      #expect(failure.cycle.last?.keys == KeyRange(key: Array(read.utf8)))
       #expect(try StagingTests.stagedCount(database) == 0)
       return false
     }

@@ -233,6 +233,12 @@ extension SQLSession {
         }
       }
     }
+    // PostgreSQL's snapshot is that of the first query: who locks before it sees what the writers that it waited for have done.
+    // The next statement reads the catalog again.
+    if !hasRun, let transaction, transaction.isolation != .readCommitted, !transaction.isReadOnly {
+      transaction.forgetRead(of: KeySpace.catalogVersion)
+      _ = try sqlErrors { () throws(TransactionError) in try transaction.hasChanged() }
+    }
     return "LOCK TABLE"
   }
 

@@ -55,7 +55,7 @@ internal import Storage
 struct CertifierEdge: BitwiseCopyable {
   var to: Int32
   var keyCount: UInt32
-  /// What was read and replaced, as the footprint of `to` has it; nil where that is known roughly only.
+  /// What was read and replaced, as the footprint of one of the two has it; nil where that is known roughly only.
   var key: UnsafeRawPointer?
 
   init(to: Int32, key: UnsafeRawBufferPointer = unsafe UnsafeRawBufferPointer(start: nil, count: 0)) {
@@ -313,22 +313,24 @@ struct Certifier: ~Copyable {
   /// all who have committed in its minutes are kept.
   private mutating func findWrites(in intervals: RawList<FootprintInterval>, snapshot: UInt64) {
     for index in unsafe nodes.indices where unsafe nodes[index].isKept {
-      guard let key = unsafe Certifier.start(ofOneOf: intervals, readIn: nodes[index].footprint) else { continue }
+      guard let key = unsafe Certifier.key(of: intervals, readIn: nodes[index].footprint) else { continue }
       unsafe addReader(Int32(index), key, snapshot)
     }
   }
 
-  private static func start(
-    ofOneOf intervals: RawList<FootprintInterval>, readIn footprint: borrowing Footprint
+  /// A key of the footprint's lasts as long as the edge, which is the reader's.
+  private static func key(
+    of intervals: RawList<FootprintInterval>, readIn footprint: borrowing Footprint
   ) -> UnsafeRawBufferPointer? {
     for index in unsafe 0..<footprint.points.count {
       let key = unsafe footprint.points[index].keyBytes
-      if unsafe contains(intervals, key) { return unsafe intervals[Footprint.firstReaching(key, intervals)].lowerBytes }
+      if unsafe contains(intervals, key) { return unsafe key }
     }
     for index in unsafe 0..<footprint.intervals.count {
       let read = unsafe footprint.intervals[index]
       if unsafe overlaps(read, intervals) {
-        return unsafe intervals[Footprint.firstReaching(read.lowerBytes, intervals)].lowerBytes
+        let start = unsafe intervals[Footprint.firstReaching(read.lowerBytes, intervals)].lowerBytes
+        return unsafe compareKeys(start, read.lowerBytes) < 0 ? read.lowerBytes : start
       }
     }
     return nil

@@ -245,11 +245,12 @@ extension Transaction {
       // The row is copied on its way to the log; an entry and a lock's node take about a hundred bytes each.
       memorySizeBytes += 3 * size + (isLocked ? 200 : 100)
       guard rowSizeBytes <= longest else {
-        throw .tooLarge(what: "the prepared transaction", sizeBytes: rowSizeBytes, limitSizeBytes: longest)
+        throw .tooLarge(what: "a part of the prepared transaction", sizeBytes: rowSizeBytes, limitSizeBytes: longest)
       }
-      guard memorySizeBytes <= room else {
-        throw .tooLarge(what: "the prepared transaction's memory", sizeBytes: memorySizeBytes, limitSizeBytes: room)
-      }
+    }
+    guard memorySizeBytes <= room else {
+      throw .tooLarge(
+        what: "PREPARE's need of free memory (--memory)", sizeBytes: memorySizeBytes, limitSizeBytes: room)
     }
   }
 

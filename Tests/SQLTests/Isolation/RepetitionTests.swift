@@ -46,6 +46,25 @@ import Transactions
   }
   static let levels = ["repeatable read", "serializable"]
 
+  /// As in PostgreSQL, where LOCK takes no snapshot. Behind a query it stays.
+  @Test(arguments: ["repeatable read", "serializable"], ["", "CREATE TABLE other ()"])
+  func whoLocksFirstSeesWhatItWaitedFor(_ level: String, _ definition: String) throws {
+    let stage = try Stage(level)
+    defer { stage.close() }
+    for (query, value, seen) in [(nil, 11, "11"), ("SELECT 1", 12, "11")] {
+      stage.say("A", "SELECT count(*) FROM t", "3")
+      stage.say("B", "BEGIN", "BEGIN")
+      stage.say("B", "UPDATE t SET v = \(value) WHERE k = 1", "UPDATE 1")
+      stage.say("A", "BEGIN", "BEGIN")
+      if let query { stage.say("A", query, "1") }
+      stage.say("A", "LOCK TABLE t IN SHARE MODE", "waits")
+      if query == nil, !definition.isEmpty { stage.say("B", definition, "CREATE TABLE") }
+      stage.say("B", "COMMIT", "COMMIT", "LOCK TABLE")
+      stage.say("A", "SELECT v FROM t WHERE k = 1", seen)
+      stage.say("A", "COMMIT", "COMMIT")
+    }
+  }
+
   /// The statement changes row 1, then waits for row 2: what it did to row 1 is undone, and done again.
   @Test(arguments: levels) func whatTheStatementWroteIsUndone(_ level: String) throws {
     let stage = try Stage(level)

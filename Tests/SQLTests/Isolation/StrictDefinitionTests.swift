@@ -3,7 +3,9 @@ import Testing
 
 /// A definition over a fixed snapshot must see all rows of its table, and minds nothing else that was committed.
 @Suite struct StrictDefinitionTests {
-  private static func answer(_ level: String, meanwhile: String, _ definition: String) throws -> [String] {
+  private static func answer(_ level: String, reads: String = "log", meanwhile: String, _ definition: String) throws
+    -> [String]
+  {
     let test = try TestSQL()
     let (session, other) = (test.session(), test.session())
     _ = other.lines(
@@ -12,7 +14,7 @@ import Testing
       CREATE TABLE p (id int, v int) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1)
       """)
     // The first definition would move the snapshot past another's.
-    _ = session.lines("BEGIN ISOLATION LEVEL \(level); CREATE TABLE own (id int); SELECT count(*) FROM log")
+    _ = session.lines("BEGIN ISOLATION LEVEL \(level); CREATE TABLE own (id int); SELECT count(*) FROM \(reads)")
     #expect(!other.lines(meanwhile).joined().contains("ERROR"))
     return session.lines(definition)
   }
@@ -39,7 +41,17 @@ import Testing
       ("CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2); INSERT INTO p2 VALUES (2, 0)", "CREATE INDEX ON p (v)"),
     ])
   func rowsBehindTheSnapshotAre(level: String, work: (meanwhile: String, definition: String)) throws {
-    let lines = try Self.answer(level, meanwhile: work.meanwhile, work.definition)
+    let lines = try Self.answer(level, reads: "t FULL JOIN p USING (v)", meanwhile: work.meanwhile, work.definition)
     #expect(lines.joined().contains("could not serialize access"), "\(lines)")
+  }
+
+  @Test(arguments: ["REPEATABLE READ", "SERIALIZABLE"]) func theSnapshotMovesPastRowsThatWereNotRead(level: String)
+    throws
+  {
+    let insert = "INSERT INTO t VALUES (3, 1)"
+    let refused = try Self.answer(level, meanwhile: insert, "CREATE UNIQUE INDEX ON t (v)")
+    #expect(refused.joined().contains("could not create unique index"), "\(refused)")
+    let query = "SET enable_seqscan = off; SELECT count(*) FROM t WHERE v = 1"
+    #expect(try Self.answer(level, meanwhile: insert, "CREATE INDEX ON t (v); COMMIT; " + query).last == "2")
   }
 }

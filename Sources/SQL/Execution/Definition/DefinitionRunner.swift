@@ -247,15 +247,18 @@ final class DefinitionRunner {
     }
   }
 
-  /// Whether a fixed snapshot misses no row that is committed. Another's definition may have given the table rows elsewhere.
+  /// Whether a fixed snapshot misses no row that is committed, if need be after it has moved.
   private func showsNewestRows(of table: TableDescriptor) throws(SQLError) -> Bool {
     let transaction = self.transaction
+    // Another's definition may have given the table rows elsewhere.
     guard try session.newestCommittedCatalog(transaction).version == session.committedCatalog().version else {
       return false
     }
     let holders = try [table] + catalog().descendants(of: table)
     return try sqlErrors { () throws(TransactionError) in
-      for holder in holders where try transaction.isChanged(in: KeySpace.range(holder.storage)) { return false }
+      for holder in holders where try transaction.isChanged(in: KeySpace.range(holder.storage)) {
+        return try !transaction.hasChanged()
+      }
       return true
     }
   }
