@@ -179,8 +179,8 @@ extension Transaction {
 
   // MARK: Watching
 
-  /// Whether something that the transaction has read (read only: with `TransactionOptions.isWatched`) was changed by commits since its
-  /// snapshot, or too much was read to know. If not, the snapshot is the newest from here on.
+  /// Moves the snapshot to the newest and returns false, unless commits since have touched what the transaction has read, or
+  /// that is not known. One that only reads knows it with `TransactionOptions.isWatched`.
   package func hasChanged() throws(TransactionError) -> Bool {
     try checkActive()
     guard let hold = unsafe hold, hold.version != manager.visibleVersion else { return false }
