@@ -8,13 +8,20 @@ extension FunctionRegistry {
   mutating func addBinary() {
     for type in [TypeID.text, .bytea] {
       scalar("md5", [type], .text) { (a, c) throws(SQLError) in
-        try BinaryFunctions.hexText(c.arena.copy(try BinaryFunctions.digest(a[0].bytes, "MD5")), c.arena)
+        try BinaryFunctions.hexText(try Digest.md5.hash(a[0].bytes, in: c.arena), c.arena)
       }
     }
-    for (name, algorithm) in [("sha224", "SHA224"), ("sha256", "SHA256"), ("sha384", "SHA384"), ("sha512", "SHA512")] {
-      scalar(name, [.bytea], .bytea) { (a, c) throws(SQLError) in
-        Value(c.arena.copy(try BinaryFunctions.digest(a[0].bytes, algorithm)))
-      }
+    scalar("sha224", [.bytea], .bytea) { (a, c) throws(SQLError) in
+      Value(try Digest.sha224.hash(a[0].bytes, in: c.arena))
+    }
+    scalar("sha256", [.bytea], .bytea) { (a, c) throws(SQLError) in
+      Value(try Digest.sha256.hash(a[0].bytes, in: c.arena))
+    }
+    scalar("sha384", [.bytea], .bytea) { (a, c) throws(SQLError) in
+      Value(try Digest.sha384.hash(a[0].bytes, in: c.arena))
+    }
+    scalar("sha512", [.bytea], .bytea) { (a, c) throws(SQLError) in
+      Value(try Digest.sha512.hash(a[0].bytes, in: c.arena))
     }
     scalar("encode", [.bytea, .text], .text) { (a, c) throws(SQLError) in
       try BinaryFunctions.encode(a[0].bytes, a[1].string, c.arena)
@@ -50,47 +57,6 @@ enum BinaryFunctions {
     bytes[6] = bytes[6] & 0x0f | 0x40
     bytes[8] = bytes[8] & 0x3f | 0x80
     return bytes
-  }
-
-  static func digest(_ bytes: Bytes, _ name: String) throws(SQLError) -> [UInt8] {
-    var output = [UInt8](repeating: 0, count: 64)
-    var length: UInt32 = 0
-    if bytes.count > digestStep { return try digestInSteps(bytes, name) }
-    let status = unsafe output.withUnsafeMutableBufferPointer { buffer in
-      unsafe EVP_Digest(bytes.start, bytes.count, buffer.baseAddress, &length, EVP_get_digestbyname(name), nil)
-    }
-    guard status == 1 else { throw missingDigest(name) }
-    return Array(output.prefix(Int(length)))
-  }
-
-  private static func missingDigest(_ name: String) -> SQLError {
-    SQLError(
-      .internalError, "could not compute \(name) hash",
-      hint: "The system's OpenSSL does not offer the digest (FIPS mode?).")
-  }
-
-  /// Between two looks whether the statement is to end.
-  private static let digestStep = 1 << 20
-
-  private static func digestInSteps(_ bytes: Bytes, _ name: String) throws(SQLError) -> [UInt8] {
-    let state = unsafe EVP_MD_CTX_new()
-    defer { unsafe EVP_MD_CTX_free(state) }
-    guard unsafe EVP_DigestInit_ex(state, EVP_get_digestbyname(name), nil) == 1 else { throw missingDigest(name) }
-    var meter = StopMeter()
-    var rest = bytes
-    while !rest.isEmpty {
-      try meter.spend(digestStep)
-      let piece = rest.prefix(digestStep)
-      guard unsafe EVP_DigestUpdate(state, piece.start, piece.count) == 1 else { throw missingDigest(name) }
-      rest = rest.dropFirst(digestStep)
-    }
-    var output = [UInt8](repeating: 0, count: 64)
-    var length: UInt32 = 0
-    let status = unsafe output.withUnsafeMutableBufferPointer { buffer in
-      unsafe EVP_DigestFinal_ex(state, buffer.baseAddress, &length)
-    }
-    guard status == 1 else { throw missingDigest(name) }
-    return Array(output.prefix(Int(length)))
   }
 
   static func hexText(_ bytes: Bytes, _ arena: Arena) throws(SQLError) -> Value {

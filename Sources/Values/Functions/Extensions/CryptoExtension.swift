@@ -24,8 +24,8 @@ extension Extension {
     [
       ScalarFunction("digest", [type, .text], returns: .bytea) { (a, c) throws(SQLError) in
         let name = a[1].string
-        guard unsafe EVP_get_digestbyname(name.lowercased()) != nil else { throw unknown(name, "hash") }
-        return Value(c.arena.copy(try BinaryFunctions.digest(a[0].bytes, name.lowercased())))
+        guard let digest = Digest(named: name.lowercased()) else { throw unknown(name, "hash") }
+        return Value(try digest.hash(a[0].bytes, in: c.arena))
       },
       ScalarFunction("hmac", [type, type, .text], returns: .bytea) { (a, c) throws(SQLError) in
         Value(c.arena.copy(try authentication(a[0].bytes, key: a[1].bytes, a[2].string)))

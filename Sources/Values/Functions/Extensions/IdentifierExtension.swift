@@ -20,10 +20,10 @@ extension Extension {
       Value(c.arena.copy(try BinaryFunctions.randomIdentifier()))
     },
     ScalarFunction("uuid_generate_v3", [.uuid, .text], returns: .uuid) { (a, c) throws(SQLError) in
-      Value(c.arena.copy(try named(a[0].bytes, a[1].bytes, "MD5", version: 3)))
+      Value(c.arena.copy(try named(a[0].bytes, a[1].bytes, .md5, version: 3, c.arena)))
     },
     ScalarFunction("uuid_generate_v5", [.uuid, .text], returns: .uuid) { (a, c) throws(SQLError) in
-      Value(c.arena.copy(try named(a[0].bytes, a[1].bytes, "SHA1", version: 5)))
+      Value(c.arena.copy(try named(a[0].bytes, a[1].bytes, .sha1, version: 5, c.arena)))
     },
   ]
 
@@ -50,10 +50,10 @@ extension Extension {
   }
 
   private static func named(
-    _ space: Bytes, _ name: Bytes, _ digest: String, version: UInt8
+    _ space: Bytes, _ name: Bytes, _ digest: Digest, version: UInt8, _ arena: Arena
   ) throws(SQLError) -> [UInt8] {
     let hash = try Bytes.with(space.array + name.array) { (bytes) throws(SQLError) in
-      try BinaryFunctions.digest(bytes, digest)
+      try digest.hash(bytes, in: arena).array
     }
     return stamped(hash, version: version)
   }
