@@ -92,8 +92,18 @@
   }
 
   /// Reads `varint length` and that many bytes without copying.
-  @inlinable
+  @inlinable @inline(__always)
   package mutating func readLengthPrefixed() throws(DecodingError) -> UnsafeRawBufferPointer {
+    // Most lengths are one byte.
+    guard unsafe remaining > 0, case let count = unsafe Int(bytes[offset]), unsafe count < min(0x80, remaining) else {
+      return unsafe try readAnyLengthPrefixed()
+    }
+    unsafe offset &+= 1 &+ count
+    return unsafe UnsafeRawBufferPointer(start: bytes.baseAddress.unsafelyUnwrapped + (offset &- count), count: count)
+  }
+
+  @inlinable
+  mutating func readAnyLengthPrefixed() throws(DecodingError) -> UnsafeRawBufferPointer {
     let start = unsafe offset
     let length = unsafe try readVarint()
     guard length <= UInt64(unsafe remaining) else {

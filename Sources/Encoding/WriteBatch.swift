@@ -119,13 +119,21 @@ package struct WriteBatchBuilder: Sendable {
   package mutating func stage(
     _ prefix: [UInt8], _ key: UnsafeRawBufferPointer, _ head: UInt8, _ value: UnsafeRawBufferPointer
   ) {
-    operations.append(WriteBatch.Kind.put.rawValue)
-    operations.append(varint: UInt64(prefix.count + key.count))
-    operations.append(prefix)
-    unsafe operations.append(key)
-    operations.append(varint: UInt64(1 + value.count))
-    operations.append(head)
-    unsafe operations.append(value)
+    // In one step: a load has millions, and each append looks whether the array is shared and has room.
+    let (start, keyCount, valueCount) = (operations.count, prefix.count + key.count, 1 + value.count)
+    let size = 1 + varintLength(UInt64(keyCount)) + keyCount + varintLength(UInt64(valueCount)) + valueCount
+    operations.bytes.append(contentsOf: repeatElement(0, count: size))
+    unsafe operations.bytes.withUnsafeMutableBytes { bytes in
+      // It has just got some bytes, and so an address.
+      var output = unsafe RawWriter(bytes.baseAddress! + start)
+      unsafe output.append(WriteBatch.Kind.put.rawValue)
+      unsafe output.append(varint: UInt64(keyCount))
+      unsafe prefix.withUnsafeBytes { unsafe output.append($0) }
+      unsafe output.append(key)
+      unsafe output.append(varint: UInt64(valueCount))
+      unsafe output.append(head)
+      unsafe output.append(value)
+    }
     count += 1
   }
 

@@ -4,71 +4,87 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-// The entries of an index that is being built. Rows come in the order of the table, and each entry would go to another
-// place of the write set, and later of the memtable: a few cache misses each. So entries are collected, sorted and then put
-// in order.
+// The entries of an index that is being built, or the rows of a table that is written anew. They come in the order of the old
+// table, and each would go to another place of the write set, and later of the memtable: a few cache misses each. So they are
+// collected, sorted and then put in order.
 //
-// What outgrows memory is put chunk by chunk. But unique keys would each be looked for among the chunks before, so they wait in
-// sorted runs in a temporary file, as far as there is room, and are merged at the end. For others that costs more than it saves.
+//   entries ─▶ chunk ─ sorted ─┬───────────────────────────────────┬─▶ pieces ─▶ the write set, or staged at once
+//                              └─▶ runs in a temporary file ─ merged ┘
+//
+// 1. What would outgrow the transaction's memory is staged without going through the write set.
+// 2. What outgrows a chunk waits in the file: tables that are written in one order need no compaction, and no unique key is looked
+//    for among those before. Where the file, or the memory for its merge, is full, what it has is put, and another begins.
+// 3. Entries that come in their order need neither chunk nor file.
 
 /// Collects the entries of a new index, and puts them in key order.
 @safe
 final class IndexBuilder {
   private struct Entry {
-    var offset: Int
-    var keyCount: UInt32
-    var valueCount: UInt32
-    var isUnique: Bool
+    let offset: Int
+    /// So much of the key decides its place.
+    let decidingCount: Int
   }
 
   /// Makes the error for a key that is there already, of the key and the value that were refused.
   typealias Duplicate = (Bytes, Bytes) throws(SQLError) -> SQLError
 
+  /// What an entry counts for beside its bytes: as much as in the write set, and more than in sorting.
+  private static let entrySizeBytes = 72
+  /// What is handed on at once. With their marks, short entries are then one part of a large transaction.
+  private static let pieceSizeBytes = 512 << 10
+
   private let session: SQLSession
   private let transaction: Transaction
-  /// Of entries and their bytes. Growing and sorting take up to thrice as much, beside the write set that they go to.
+  /// Of entries and their bytes. Growing takes up to thrice the bytes.
   private let chunkBytes: Int
-  /// What an entry counts for, with its share in sorting.
-  private static let entrySizeBytes = 48
+  /// From so much on it `isFull`.
+  private var limitBytes: Int
   private var entries: [Entry] = []
+  /// `PackedPut`s, in the order in which they came.
   private var bytes = ByteBuffer(capacity: 1 << 16)
-  /// Rows of key, value, and whether the key is unique.
-  private var runs: SpilledRuns?
-  /// What a row there has beside the bytes of its key and value.
-  private static let rowOverheadBytes = 23
-  /// What it takes to read all of them at once.
-  private var mergeSizeBytes = 0
+  private var spilled: SpilledEntries?
+  /// Whether all have come in the order of their keys so far, and whether it was ever full.
+  private var (isOrdered, isLarge) = (true, false)
+  /// Of all keys, and of the chunk's entries.
+  private var (longestKeyCount, longestCount) = (0, 0)
 
   /// - Parameter count: how many are at work together, and share the memory.
   init(oneOf count: Int, _ runner: DefinitionRunner) {
     (session, transaction) = (runner.session, runner.transaction)
-    chunkBytes = min(3 * session.database.manager.options.stagingSizeBytes, ProcessMemory.limit / 24) / count
+    let staging = session.database.manager.options.stagingSizeBytes
+    chunkBytes = min(3 * staging, ProcessMemory.limit / 24) / count
+    limitBytes = min(staging, chunkBytes)
   }
 
+  private var sizeBytes: Int { bytes.count + entries.count * Self.entrySizeBytes }
   /// Whether it is time to `makeRoom`.
-  var isFull: Bool { bytes.count + entries.count * Self.entrySizeBytes >= chunkBytes }
+  var isFull: Bool { sizeBytes >= limitBytes }
 
-  /// - Parameter isUnique: whether no other row may have the same key.
-  func add(_ key: Bytes, _ value: Bytes, isUnique: Bool) {
-    entries.append(
-      Entry(
-        offset: bytes.count,
-        keyCount: UInt32(truncatingIfNeeded: key.count), valueCount: UInt32(truncatingIfNeeded: value.count),
-        isUnique: isUnique))
+  /// Adds a row, or an entry whose key no other row may have.
+  func add(unique key: Bytes, _ value: Bytes) { add(key, value, deciding: key.count, isUnique: true) }
+
+  /// Adds an entry whose key ends with its row's. Rows come in their order and sorting keeps it, so that part need not be sorted by.
+  func add(_ key: Bytes, _ value: Bytes, ofRow rowKey: Bytes) {
+    add(key, value, deciding: key.count - (rowKey.count - KeySpace.prefixLength), isUnique: false)
+  }
+
+  @inline(__always)
+  private func add(_ key: Bytes, _ value: Bytes, deciding: Int, isUnique: Bool) {
+    if isOrdered, let last = entries.last { isOrdered = unsafe Bytes(put(last).key).compare(key) <= 0 }
+    let offset = bytes.count
+    entries.append(Entry(offset: offset, decidingCount: deciding))
+    unsafe bytes.append(little: PackedPut.head(keyCount: key.count, valueCount: value.count, isUnique: isUnique))
     bytes.append(key)
     bytes.append(value)
+    (longestKeyCount, longestCount) = (max(longestKeyCount, key.count), max(longestCount, bytes.count - offset))
   }
 
-  private func key(_ entry: Entry) -> Bytes { bytes.bytes[entry.offset..<entry.offset + Int(entry.keyCount)] }
-
-  private func value(_ entry: Entry) -> Bytes {
-    let start = entry.offset + Int(entry.keyCount)
-    return bytes.bytes[start..<start + Int(entry.valueCount)]
-  }
+  private func put(_ entry: Entry) -> PackedPut { unsafe PackedPut(at: bytes.bytes.start + entry.offset) }
 
   private func forget() {
     entries.removeAll(keepingCapacity: true)
     bytes.removeAll()
+    longestCount = 0
   }
 
   /// Deletes what was collected, and forgets it.
@@ -77,79 +93,88 @@ final class IndexBuilder {
     for entry in entries {
       try meter.spend(64)
       try sqlErrors { () throws(TransactionError) in
-        unsafe try transaction.deleteUnshared(key(entry).buffer)
+        unsafe try transaction.deleteUnshared(put(entry).key)
         try transaction.makeRoom()
       }
     }
     forget()
   }
 
-  /// Takes what was collected out of memory. More is to come, and `finish` must follow.
+  /// Sees to it that more can be added. `finish` must follow.
   func makeRoom(_ duplicate: Duplicate) throws(SQLError) {
-    let order = try RowOrder.sorted(keys: entries.lazy.map(key))
-    // Entries that come in their order probably go on so.
-    if runs == nil, entries.contains(where: \.isUnique), !order.indices.allSatisfy({ order[$0] == $0 }),
-      let file = try? session.temporaryFile()
-    {
-      runs = SpilledRuns(file, [.ofBytes], columns: [0], width: 3)
+    isLarge = true
+    limitBytes = isOrdered ? min(4 * Self.pieceSizeBytes, chunkBytes) : chunkBytes
+    guard isFull else { return }
+    if !isOrdered {
+      if try spill() { return }
+      try putSpilled(duplicate)
+      if spilled == nil, let file = try? session.temporaryFile() { spilled = SpilledEntries(file) }
+      if try spill() { return }
     }
-    if try !spill(order) { try write(order, duplicate) }
+    try takeChunk { (piece) throws(SQLError) in try put(piece, duplicate) }
   }
 
-  /// Puts all that was collected, and forgets it.
+  /// Puts all that was collected. Nothing may be added afterwards.
   func finish(_ duplicate: Duplicate) throws(SQLError) {
-    let order = try RowOrder.sorted(keys: entries.lazy.map(key))
-    try write(try spill(order) ? [] : order, duplicate)
+    if try !spill() { try takeChunk { (piece) throws(SQLError) in try put(piece, duplicate) } }
+    // The merge gets its memory.
+    entries = []
+    bytes = ByteBuffer(capacity: 0)
+    try putSpilled(duplicate)
   }
 
   /// False where there is no room for another run.
-  private func spill(_ order: [Int32]) throws(SQLError) -> Bool {
-    guard let runs, runs.file.hasRoom(for: bytes.count + entries.count * Self.rowOverheadBytes) else { return false }
-    let window = min(32 << 10, chunkBytes / 64)
-    let longest = entries.lazy.map { Int($0.keyCount) + Int($0.valueCount) }.max() ?? 0
-    // The reader has a copy of its row.
-    let need = 2 * (window + longest)
-    guard mergeSizeBytes + need <= chunkBytes else { return false }
-    try runs.add(count: order.count, windowSizeBytes: window) { place, buffer in
-      let entry = entry(at: place, in: order)
-      SpilledRuns.encode(3, &buffer) { $0 == 2 ? Value(entry.isUnique) : Value($0 == 0 ? key(entry) : value(entry)) }
-    }
-    mergeSizeBytes += need
-    forget()
+  private func spill() throws(SQLError) -> Bool {
+    let window = max(min(32 << 10, chunkBytes / 64), longestCount)
+    guard let spilled, !entries.isEmpty, spilled.hasRoom(for: bytes.count),
+      spilled.mergeSizeBytes + window <= chunkBytes
+    else { return false }
+    try takeChunk(spilled.append)
+    spilled.endRun(windowSizeBytes: window)
     return true
   }
 
-  @inline(__always)
-  private func entry(at place: Int, in order: [Int32]) -> Entry {
-    let (near, far) = (Int(order[min(place + 8, order.count - 1)]), Int(order[min(place + 16, order.count - 1)]))
-    unsafe prefetch(address: key(entries[near]).start)
-    unsafe entries.withUnsafeBufferPointer { unsafe prefetch(address: $0.baseAddress?.advanced(by: far)) }
-    return entries[Int(order[place])]
+  /// Hands on what is in memory in its order, and forgets it.
+  private func takeChunk(_ take: (Bytes) throws(SQLError) -> Void) throws(SQLError) {
+    let start = unsafe bytes.bytes.start
+    let keys = entries.lazy.map {
+      unsafe Bytes(start: start + $0.offset + PackedPut.headSizeBytes, count: $0.decidingCount)
+    }
+    let offsets = try isOrdered ? entries.map(\.offset) : RowOrder.sorted(keys: keys).map { entries[Int($0)].offset }
+    var piece = ByteBuffer(capacity: min(bytes.count, 2 * Self.pieceSizeBytes))
+    for place in offsets.indices {
+      unsafe prefetch(address: start + offsets[min(place + 12, offsets.count - 1)])
+      unsafe try Self.append(PackedPut(at: start + offsets[place]), to: &piece, take)
+    }
+    try take(piece.bytes)
+    forget()
   }
 
-  /// Puts what is in memory, and then the runs.
-  private func write(_ order: [Int32], _ duplicate: Duplicate) throws(SQLError) {
-    var meter = StopMeter()
-    func put(_ key: Bytes, _ value: Bytes, isUnique: Bool) throws(SQLError) {
-      try meter.spend(64)
-      let isNew = try sqlErrors { () throws(TransactionError) in
-        if isUnique { return unsafe try transaction.insertUnshared(key.buffer, value.buffer) }
-        unsafe try transaction.putUnshared(key.buffer, value.buffer)
-        return true
-      }
-      guard isNew else { throw try duplicate(key, value) }
-      try sqlErrors { () throws(TransactionError) in try transaction.makeRoom() }
+  private func putSpilled(_ duplicate: Duplicate) throws(SQLError) {
+    guard spilled?.isEmpty == false, let spilled = spilled.take() else { return }
+    var piece = ByteBuffer(capacity: 2 * Self.pieceSizeBytes)
+    unsafe try spilled.merge { (entry) throws(SQLError) in
+      unsafe try Self.append(entry, to: &piece) { (piece) throws(SQLError) in try put(piece, duplicate) }
     }
-    for place in order.indices {
-      let entry = entry(at: place, in: order)
-      try put(key(entry), value(entry), isUnique: entry.isUnique)
+    try put(piece.bytes, duplicate)
+  }
+
+  @inline(__always)
+  private static func append(_ entry: PackedPut, to piece: inout ByteBuffer, _ take: (Bytes) throws(SQLError) -> Void)
+    throws(SQLError)
+  {
+    unsafe piece.append(Bytes(entry.bytes))
+    guard piece.count >= pieceSizeBytes else { return }
+    try take(piece.bytes)
+    piece.removeAll()
+  }
+
+  private func put(_ piece: Bytes, _ duplicate: Duplicate) throws(SQLError) {
+    try session.checkInterrupt()
+    let isStaged = isLarge && longestKeyCount <= Transaction.longestStagedKeySizeBytes
+    let refused = unsafe try sqlErrors { () throws(TransactionError) in
+      unsafe try transaction.putUnshared(PackedPuts(piece.buffer), isStaged: isStaged)
     }
-    forget()
-    guard let runs = runs.take(), runs.count > 0 else { return }
-    // The readers get its memory.
-    (entries, mergeSizeBytes) = ([], 0)
-    bytes = ByteBuffer(capacity: 1 << 16)
-    try runs.begin()
-    while let row = try runs.next() { try put(row[0].bytes, row[1].bytes, isUnique: row[2].bool) }
+    if let refused = unsafe refused { throw unsafe try duplicate(Bytes(refused.key), Bytes(refused.value)) }
   }
 }

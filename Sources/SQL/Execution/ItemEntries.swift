@@ -64,6 +64,6 @@ final class ItemEntries {
     _ index: IndexWriter, _ row: ValueBuffer, rowKey: Bytes, _ builder: IndexBuilder,
     _ context: inout EvaluationContext
   ) throws(SQLError) {
-    try forEach(index, row, rowKey, &context) { key, value in builder.add(key, value, isUnique: false) }
+    try forEach(index, row, rowKey, &context) { key, value in builder.add(key, value, ofRow: rowKey) }
   }
 }

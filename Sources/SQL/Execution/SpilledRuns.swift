@@ -6,52 +6,6 @@ internal import Values
 //
 //   u32 size of what follows · for each column: kind u8, then nothing (null), 8 bytes (scalars), 2 + 8 bytes (a small
 //   numeric: scale, mantissa, with its class u32) or u32 length and the bytes
-//
-// The file has no name that survives a crash: it is removed when it is opened anew or the statement ends. Nothing of it is
-// synced, since it is of no use afterwards.
-
-/// A temporary file for one operator.
-final class TemporaryFile {
-  let file: any DiskFile
-  private let disk: any Disk
-  private(set) var sizeBytes: UInt64 = 0
-  private let limitBytes: UInt64
-
-  init(disk: any Disk, path: String, limitBytes: UInt64) throws(SQLError) {
-    self.disk = disk
-    self.limitBytes = limitBytes
-    do throws(DiskError) {
-      if try disk.status(path) != nil { try disk.remove(path) }
-      file = try disk.open(path, .create)
-    } catch { throw TemporaryFile.failed(error) }
-  }
-  deinit {
-    file.close()
-    try? disk.remove(file.path)
-  }
-
-  static func failed(_ error: DiskError) -> SQLError {
-    SQLError(
-      error.kind == .noSpace ? .diskFull : .ioError, "a temporary file failed: \(error)",
-      hint: "Free some space, or raise work_mem.")
-  }
-
-  func hasRoom(for count: Int) -> Bool { sizeBytes + UInt64(count) <= limitBytes }
-
-  func append(_ bytes: [UInt8]) throws(SQLError) {
-    // Rows that share long values in memory may take far more than work_mem here.
-    var meter = StopMeter(watchesMemory: false)
-    try meter.spend(bytes.count)
-    guard hasRoom(for: bytes.count) else {
-      throw SQLError(.configurationLimit, "temporary file size exceeds temp_file_limit")
-    }
-    do throws(DiskError) { try file.write(bytes, at: sizeBytes) } catch { throw TemporaryFile.failed(error) }
-    sizeBytes += UInt64(bytes.count)
-  }
-  func read(_ count: Int, at offset: UInt64) throws(SQLError) -> [UInt8] {
-    do throws(DiskError) { return try file.readBytes(count, at: offset) } catch { throw TemporaryFile.failed(error) }
-  }
-}
 
 /// Sorted runs and their merge.
 final class SpilledRuns {
@@ -63,9 +17,8 @@ final class SpilledRuns {
   private var runs: [RunReader] = []
   /// The keys of each run's next row.
   private var heads = ValueBuffer(1)
-  /// A tournament: the run whose row comes first of those below a node, or -1. The root is 1, and the runs are the second half.
-  private var winners = [-1, -1]
-  /// Whether the root's row was given.
+  private var tournament = Tournament(count: 0)
+  /// Whether the winner's row was given.
   private var isTaken = false
 
   init(_ file: TemporaryFile, _ orders: [KeyOrder], columns: [Int], width: Int) {
@@ -80,56 +33,36 @@ final class SpilledRuns {
 
   /// Writes the rows of `store` in the given order as a run.
   func add(_ store: RowStore, _ order: [Int32]) throws(SQLError) {
-    try add(count: order.count) { place, buffer in
-      store.lookAhead(from: place, in: order)
-      SpilledRuns.encode(store, Int(order[place]), &buffer)
-    }
-  }
-
-  /// Writes a run of `count` rows, each of which `append` encodes.
-  @inline(__always)
-  func add(
-    count: Int, windowSizeBytes: Int = RunReader.usualWindowSizeBytes, _ append: (Int, inout [UInt8]) -> Void
-  ) throws(SQLError) {
     let start = file.sizeBytes
     var buffer: [UInt8] = []
     buffer.reserveCapacity(1 << 20)
     var meter = StopMeter()
-    for place in 0..<count {
+    for place in order.indices {
       try meter.spend(64)
-      append(place, &buffer)
+      store.lookAhead(from: place, in: order)
+      SpilledRuns.encode(store, Int(order[place]), &buffer)
       if buffer.count >= 1 << 20 {
         try file.append(buffer)
         buffer.removeAll(keepingCapacity: true)
       }
     }
     try file.append(buffer)
-    let reader = RunReader(file, start..<file.sizeBytes, max(width, 1))
-    reader.windowSizeBytes = windowSizeBytes
-    runs.append(reader)
+    runs.append(RunReader(file, start..<file.sizeBytes, max(width, 1)))
   }
 
   func begin() throws(SQLError) {
     let count = runs.count
     heads = ValueBuffer(max(count * orders.count, 1))
-    winners = Array(repeating: -1, count: max(2 * count, 2))
+    tournament = Tournament(count: count)
     for run in 0..<count { try advance(run) }
-    for node in stride(from: count - 1, to: 0, by: -1) { play(node) }
     isTaken = false
   }
 
   /// The next row, valid until the next call.
   func next() throws(SQLError) -> ValueBuffer? {
-    if isTaken, winners[1] >= 0 {
-      var node = (runs.count + winners[1]) >> 1
-      try advance(winners[1])
-      while node > 0 {
-        play(node)
-        node >>= 1
-      }
-    }
+    if isTaken, let winner = tournament.winner { try advance(winner) }
     isTaken = true
-    return winners[1] < 0 ? nil : runs[winners[1]].values
+    return tournament.winner.map { runs[$0].values }
   }
 
   func next(_ frame: Frame, _ slots: [FrameSlot], from first: Int) throws(SQLError) -> Bool {
@@ -141,15 +74,10 @@ final class SpilledRuns {
   private func advance(_ run: Int) throws(SQLError) {
     let reader = runs[run]
     let hasRow = try reader.advance()
-    winners[runs.count + run] = hasRow ? run : -1
-    guard hasRow else { return }
-    for (index, column) in columns.enumerated() { heads[run * columns.count + index] = reader.values[column] }
-  }
-
-  @inline(__always)
-  private func play(_ node: Int) {
-    let (a, b) = (winners[2 * node], winners[2 * node + 1])
-    winners[node] = a < 0 ? b : b < 0 || isBefore(a, b) ? a : b
+    if hasRow {
+      for (index, column) in columns.enumerated() { heads[run * columns.count + index] = reader.values[column] }
+    }
+    tournament.enter(run, hasItem: hasRow, isBefore: isBefore)
   }
 
   @inline(__always)
@@ -222,8 +150,7 @@ final class SpilledRuns {
 
 /// Reads a run row by row, through a window. A run may be of several parts, each of whole rows.
 final class RunReader {
-  static let usualWindowSizeBytes = 256 << 10
-  var windowSizeBytes = usualWindowSizeBytes
+  private static let windowSizeBytes = 256 << 10
   private let file: TemporaryFile
   private var parts: ArraySlice<Range<UInt64>>
   private var window: [UInt8] = []
@@ -256,7 +183,7 @@ final class RunReader {
     window.removeFirst(at)
     at = 0
     while window.count < count, let part = parts.first {
-      let wanted = max(count - window.count, windowSizeBytes)
+      let wanted = max(count - window.count, Self.windowSizeBytes)
       let size = Int(min(UInt64(wanted), UInt64(part.count)))
       window += try file.read(size, at: part.lowerBound)
       let rest = part.lowerBound + UInt64(size)..<part.upperBound
@@ -267,7 +194,7 @@ final class RunReader {
 
   @inline(__always)
   private func integer<T: FixedWidthInteger & BitwiseCopyable>(_ type: T.Type) throws(SQLError) -> T {
-    guard at + MemoryLayout<T>.size <= window.count else { throw RunReader.damaged() }
+    guard at + MemoryLayout<T>.size <= window.count else { throw TemporaryFile.damaged() }
     defer { at += MemoryLayout<T>.size }
     return unsafe T(
       littleEndian: window.withUnsafeBytes { unsafe $0.loadUnaligned(fromByteOffset: at, as: T.self) })
@@ -275,20 +202,18 @@ final class RunReader {
 
   private func bytes() throws(SQLError) -> Bytes {
     let count = Int(try integer(UInt32.self))
-    guard at + count <= window.count else { throw RunReader.damaged() }
+    guard at + count <= window.count else { throw TemporaryFile.damaged() }
     defer { at += count }
     return unsafe window.withUnsafeBytes { buffer in
       unsafe arena.copy(Bytes(UnsafeRawBufferPointer(rebasing: buffer[at..<at + count])))
     }
   }
 
-  static func damaged() -> SQLError { SQLError(.ioError, "a temporary file ends early") }
-
   /// Reads the next row into `values`, which are valid until the next call; false at the end.
   func advance() throws(SQLError) -> Bool {
     guard try need(4) else { return false }
     let size = Int(try integer(UInt32.self))
-    guard try need(size) else { throw RunReader.damaged() }
+    guard try need(size) else { throw TemporaryFile.damaged() }
     arena.reset()
     for column in 0..<values.count {
       switch Value.Kind(rawValue: try integer(UInt8.self)) {

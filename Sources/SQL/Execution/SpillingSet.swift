@@ -31,7 +31,7 @@ final class SpillingSet {
     guard let (file, reader) = disk else { return false }
     let found = try numbers.first(hash) { (number) throws(SQLError) in
       move(reader, to: number, of: file)
-      guard try reader.advance() else { throw RunReader.damaged() }
+      guard try reader.advance() else { throw TemporaryFile.damaged() }
       return first.isEqual(values) { reader.values[$0] }
     }
     return found != nil

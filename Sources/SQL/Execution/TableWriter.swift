@@ -319,7 +319,8 @@ final class TableWriter {
     if index.hasItems { return try items.build(index, row, rowKey: rowKey, builder, &context) }
     guard try index.covers(row, &context) else { return }
     let isUnique = unsafe try index.entry(row, rowKey: rowKey, &context, key: &entryKey, value: &entryValue)
-    unsafe builder.add(entryKey.bytes, entryValue.bytes, isUnique: isUnique)
+    if isUnique { return unsafe builder.add(unique: entryKey.bytes, entryValue.bytes) }
+    unsafe builder.add(entryKey.bytes, entryValue.bytes, ofRow: rowKey)
   }
 
   func decode(_ stored: Bytes) throws(SQLError) -> ValueBuffer {

@@ -30,13 +30,13 @@ extension Transaction {
         points[point].entries.append((entry, claimed[ends[point]].map { places[entry] < $0 } ?? false))
       }
       func addLock(behind point: Int) {
-        if let next = saved.firstIndex(ofRest: { $0.point > point && places[entry] < $0.count }) {
+        if let next = saved.startOfRest(where: { $0.point > point && places[entry] < $0.count }) {
           add(to: saved[next].point)
         }
       }
       addLock(behind: -1)
       unsafe writes.forEachOperation(on: entry, after: first) { sequence in
-        guard let point = ends.firstIndex(ofRest: { $0 >= sequence }) else { return }
+        guard let point = ends.startOfRest(where: { $0 >= sequence }) else { return }
         add(to: point)
         // What a range deletion undid is staged without its lock.
         addLock(behind: point)
@@ -57,7 +57,7 @@ extension Transaction {
 
 extension Array {
   /// The first place that satisfies a condition which all behind it satisfy, too.
-  fileprivate func firstIndex(ofRest holds: (Element) -> Bool) -> Int? {
+  func startOfRest(where holds: (Element) -> Bool) -> Int? {
     var (low, high) = (0, count)
     while low < high {
       let middle = (low + high) / 2

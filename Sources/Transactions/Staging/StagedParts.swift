@@ -78,9 +78,52 @@ struct StagedParts {
       }
     }
     if let last = unsafe last { unsafe staged.noteKey(last, hasWrites: hasWrites) }
+    unsafe try finish(through: end, &run)
+  }
+
+  private mutating func finish(through end: UInt64, _ run: inout StagedKeys.Run) throws(TransactionError) {
     unsafe run.end(in: &transaction.footprint)
     try commit()
     staged.note(end, at: newest, origin: newest > staged.last.version ? newest : staged.last.origin)
+  }
+
+  /// Takes puts as long as they ascend within one space, and none is a duplicate. All before `operation` is staged.
+  mutating func add(_ puts: inout PackedPuts, as operation: UInt64) throws(TransactionError) {
+    guard let first = unsafe puts.first else { return }
+    let (transaction, staged, kind) = (self.transaction, self.staged, WriteBatch.Kind.put.rawValue)
+    let (space, known) = unsafe (StagedWrites.space(first.key), try firstStaged(from: first.key))
+    var last: PackedPut?
+    var run = unsafe StagedKeys.Run()
+    while let next = unsafe puts.first, unsafe StagedWrites.space(next.key) == space {
+      if let last = unsafe last, case let order = unsafe compareKeys(last.key, next.key), order >= 0 {
+        // An array may have an element twice, and a batch names a key once.
+        guard order == 0, unsafe !next.isUnique, unsafe compareKeys(last.value, next.value) == 0 else { break }
+        unsafe puts.remove(first: next)
+        continue
+      }
+      if unsafe next.isUnique, let known, unsafe known.withUnsafeBytes({ unsafe compareKeys($0, next.key) <= 0 }),
+        case .value = unsafe try transaction.findOwn(next.key, asOf: nil)
+      {
+        break
+      }
+      unsafe try put(next.key, kind, 0, next.value)
+      if !transaction.emptied.isEmpty { unsafe transaction.emptied.notePut(next.key) }
+      if unsafe transaction.isTracked {
+        unsafe staged.keys.note(next.key, kind, through: operation, &run, &transaction.footprint)
+      }
+      unsafe last = unsafe next
+      unsafe puts.remove(first: next)
+    }
+    if let last = unsafe last { unsafe staged.noteKey(last.key, hasWrites: true) }
+    unsafe try finish(through: operation, &run)
+  }
+
+  /// The first key from `key` on that has a record, if its space has such a key.
+  private func firstStaged(from key: UnsafeRawBufferPointer) throws(TransactionError) -> [UInt8]? {
+    guard newest > .zero, unsafe staged.mayHave(key) else { return nil }
+    let range = KeyRange(lower: unsafe Array(key), upper: nil)
+    let cursor = try StagedCursor(transaction, staged, range, at: newest, isReverse: false)
+    return try cursor.next() ? unsafe Array(cursor.key) : nil
   }
 
   private mutating func put(

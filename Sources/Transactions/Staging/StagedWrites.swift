@@ -30,6 +30,7 @@ internal import Storage
 //    of them is kept apart (StagedKeys.swift).
 // 6. Who writes a key that has no room for the mark has all in memory until it commits. What is prepared is one row, and is taken
 //    back into memory for that.
+// 7. Sorted puts that need no lock, as those of a new index, pass the write set by: each piece is one operation, and a step.
 
 /// What one transaction has staged. Its own, but for what others ask under its claim's latch: `lockStrength`, `hasLocks`.
 ///
@@ -98,7 +99,10 @@ final class StagedWrites: @unchecked Sendable {
   var last: State { states.last ?? State() }
 
   /// What shows the writes up to `sequence`.
-  func state(asOf sequence: UInt64) -> State { states.last { $0.sequence <= sequence } ?? State() }
+  func state(asOf sequence: UInt64) -> State {
+    let count = states.startOfRest(where: { $0.sequence > sequence }) ?? states.count
+    return count > 0 ? states[count - 1] : State()
+  }
 
   /// Everything up to `sequence` is staged at `version`; `origin`: as it was at that one.
   func note(_ sequence: UInt64, at version: Version, origin: Version? = nil) {
@@ -143,7 +147,7 @@ final class StagedWrites: @unchecked Sendable {
   }
 
   /// Whether there may be a record for `key`. Rows that are loaded in the order of their keys are all new.
-  private func mayHave(_ key: UnsafeRawBufferPointer) -> Bool {
+  func mayHave(_ key: UnsafeRawBufferPointer) -> Bool {
     guard let greatest else { return true }
     let space = unsafe Self.space(key)
     if recent?.space != space { recent = (space, greatest[space]) }

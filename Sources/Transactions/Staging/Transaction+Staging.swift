@@ -16,15 +16,16 @@ extension Transaction {
   }
 
   @inline(never)
-  private func outgrow() throws(TransactionError) {
-    guard pendingEntry == nil, state == .active, !staysInMemory else { return }
+  private func outgrow() throws(TransactionError) { if mayStage() { try stage() } }
+
+  private func mayStage() -> Bool {
+    guard pendingEntry == nil, state == .active, !staysInMemory else { return false }
     settle()
-    guard staged != nil || canBeStaged else {
-      staysInMemory = true
-      return
-    }
-    try stage()
+    staysInMemory = staged == nil && !canBeStaged
+    return !staysInMemory
   }
+
+  package static var longestStagedKeySizeBytes: Int { StagedWrites.longestKeySizeBytes }
 
   /// Whether all keys have room for a mark.
   private var canBeStaged: Bool {
@@ -55,6 +56,23 @@ extension Transaction {
     try parts.addRest()
     staged.isTorn = false
     giveBackMemory(staged)
+  }
+
+  /// Stages what was written, and behind it puts that need no lock, without taking them into memory. Leaves the first that does
+  /// not ascend or is a duplicate, and those behind it.
+  func stage(_ puts: inout PackedPuts) throws(TransactionError) {
+    guard mayStage() else { return }
+    if unsafe staged?.last.sequence != writes.sequence || staged?.isTorn == true { try stage() }
+    guard let staged else { preconditionFailure("it has just staged") }
+    // One of the keys that are left in memory for their locks may be among them.
+    unsafe writes.forgetStaged()
+    var parts = StagedParts(self, staged)
+    staged.isTorn = true
+    unsafe try parts.add(&puts, as: writes.passOperation())
+    staged.isTorn = false
+    claim?.latch.lock()
+    staged.showLocks()
+    claim?.latch.unlock()
   }
 
   /// All is staged: begins with an empty write set. Keys whose locks have nodes in the lock table stay.

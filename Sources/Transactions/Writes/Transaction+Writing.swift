@@ -62,6 +62,31 @@ extension Transaction {
     return true
   }
 
+  /// Does `putUnshared`, or for unique keys `insertUnshared`, with each, and `makeRoom`. Quickest where they ascend.
+  ///
+  /// - Parameter isStaged: more are to come than memory holds, and none has a key beyond `longestStagedKeySizeBytes`.
+  /// - Returns: the first whose key is unique and was there. Those behind it are not put.
+  package func putUnshared(_ puts: PackedPuts, isStaged: Bool) throws(TransactionError) -> PackedPut? {
+    guard let first = unsafe puts.first else { return nil }
+    unsafe try checkWritable(first.key, first.value.count)
+    _ = try currentSnapshot()
+    prepareWriting()
+    var rest = unsafe puts
+    if isStaged { unsafe try stage(&rest) }
+    while let next = unsafe rest.first {
+      if unsafe next.isUnique {
+        guard unsafe try insertUnshared(next.key, next.value) else { return unsafe next }
+      } else {
+        // To defer them would sort them again.
+        unsafe try checkWritable(next.key, next.value.count)
+        unsafe put(unlockedEntry(of: next.key), next.value)
+      }
+      try makeRoom()
+      unsafe rest.remove(first: next)
+    }
+    return nil
+  }
+
   /// Deletes `key`, existing or not, locking it like DELETE unless it is locked for updating already.
   package func delete(_ key: UnsafeRawBufferPointer) throws(TransactionError) {
     unsafe try checkWritable(key, 0)

@@ -484,6 +484,12 @@ struct WriteSet {
     }
   }
 
+  /// The number of an operation that is staged at once.
+  mutating func passOperation() -> UInt64 {
+    unsafe sequence &+= 1
+    return unsafe sequence
+  }
+
   /// The write set that goes on when everything in this one is staged: empty, but for the range deletions.
   func successor(_ arena: inout Arena) -> WriteSet {
     unsafe assert(deferred.isEmpty)

@@ -312,7 +312,7 @@ final class DefinitionRunner {
       try transaction.cursor(KeySpace.range(storage), cacheUse: .borrow, abridged: abridged)
     }
     defer { cursor.close() }
-    let rows = RowBatch()
+    let (rows, session) = (RowBatch(), self.session)
     while true {
       let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: rows, withKeys: true) }
       guard count > 0 else { return }

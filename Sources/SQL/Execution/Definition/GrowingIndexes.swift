@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -119,13 +120,21 @@ final class GrowingIndexes {
       }
       if isLast { try builders[place].finish(duplicate) } else { try builders[place].makeRoom(duplicate) }
     }
+    // The arrays keep them, and `builders` is used behind the rows.
+    let pairs = unsafe zip(indexes, builders).map { unsafe (index: Uncounted($0), builder: Uncounted($1)) }
     try rows { (row, key, other) throws(SQLError) in
       evaluator.arena.reset()
-      for (place, index) in indexes.enumerated() {
-        if let other, writer.areIdentical(row, other, index.sources) { continue }
-        unsafe try writer.index(index, row, rowKey: key, builders[place], &evaluator.context)
+      var isAnyFull = false
+      for place in unsafe pairs.indices {
+        unsafe try pairs[place].builder.use { (builder) throws(SQLError) in
+          unsafe try pairs[place].index.use { (index) throws(SQLError) in
+            if let other, writer.areIdentical(row, other, index.sources) { return }
+            unsafe try writer.index(index, row, rowKey: key, builder, &evaluator.context)
+          }
+          if builder.isFull { isAnyFull = true }
+        }
       }
-      for place in builders.indices where builders[place].isFull { try flush(place) }
+      if isAnyFull { for place in builders.indices where builders[place].isFull { try flush(place) } }
     }
     for place in builders.indices { try flush(place, isLast: true) }
   }
