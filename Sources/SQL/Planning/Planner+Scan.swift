@@ -63,6 +63,9 @@ extension Planner {
         } else if let limit, resulting > limit {
           weight *= max(limit, 1) / resulting
         }
+        if !mayReadWhole, shared == 0, !paths[place].path.hasBounds, paths[place].path.index?.predicate == nil {
+          weight += Cost.forbidden
+        }
         if let best, best.weight <= weight { continue }
         best = (place, reverse, order, weight)
       }

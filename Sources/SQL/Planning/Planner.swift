@@ -32,6 +32,8 @@ final class Planner {
   var mayMemoize = true
   /// `enable_mergejoin`.
   var mayMerge = true
+  /// `enable_seqscan`.
+  var mayReadWhole = true
   /// How many more derived tables may be planned again, to be merged.
   var mergedSidesLeft = 32
   var workMemoryBytes = 0
@@ -108,6 +110,8 @@ final class Planner {
     static let compare = 0.25
     /// Two rows that are tried with each other.
     static let pair = 2.5
+    /// What a setting rules out is still done where there is no other way.
+    static let forbidden = 1e12
   }
 
   func known(_ table: TableDescriptor) -> TableStatistics? {

@@ -34,6 +34,23 @@ import Testing
     #expect(plan("SELECT * FROM t WHERE rising < 700").contains("Seq Scan"))
   }
 
+  @Test func withoutSeqscanAnIndexIsTakenThatBoundsOrOrdersTheRows() {
+    _ = session.lines(
+      "CREATE INDEX ON t (scattered); CREATE INDEX ON t (falling) WHERE rare > 0; CREATE INDEX ON t (abs(steps))")
+    let clauses = [
+      "WHERE scattered > 9": "t_scattered_idx", "ORDER BY scattered DESC": "t_scattered_idx",
+      "WHERE rare > 0": "t_falling_idx", "WHERE rising > 9": "Seq Scan",
+    ]
+    for (clause, way) in clauses {
+      _ = session.lines("RESET enable_seqscan; DEALLOCATE ALL; PREPARE q AS SELECT * FROM t \(clause)")
+      let rows = session.lines("EXECUTE q").sorted()
+      #expect(plan("EXECUTE q").contains("Seq Scan"), "\(clause)")
+      _ = session.lines("SET enable_seqscan = off")
+      #expect(plan("EXECUTE q").contains(way), "\(clause)")
+      #expect(rows.count > 4000 && session.lines("EXECUTE q").sorted() == rows, "\(clause)")
+    }
+  }
+
   @Test func whatIsComputedOfTheOuterRowIsSoOnceForAllKeptRows() {
     _ = session.lines(
       """
