@@ -123,6 +123,64 @@ import Testing
     #expect(try session.query("SELECT sum(id) FROM t WHERE v > 'w'")[0][0] == 21000)
   }
 
+  /// The entries take 30 MB in a temporary file, and little in tables, which are compressed.
+  @Test func sortingLeavesRoomOnTheDisk() throws {
+    let disk = SimulatedDisk(seed: 1, capacitySizeBytes: 24 << 20)
+    let session = try Self.open(disk, stagingSizeBytes: 1 << 20).makeSession()
+    _ = try session.execute(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, u text); INSERT INTO t SELECT g, g * 7919 % 3001 FROM generate_series(1, 3000) g;
+      CREATE UNIQUE INDEX ON t (rpad(u, 10000, 'k')); SET enable_seqscan = off
+      """)
+    #expect(try session.query("SELECT count(*) FROM t WHERE rpad(u, 10000, 'k') > '0'")[0][0] == 3000)
+  }
+
+  /// Entries are sorted by their columns alone, and merged by all their bytes.
+  @Test(arguments: [3000, 40_000, 1 << 25]) func aSortedIndexFindsWhatAScanDoes(stagingSizeBytes: Int) throws {
+    let session = try Self.open(stagingSizeBytes: stagingSizeBytes).makeSession()
+    _ = try session.execute(
+      """
+      CREATE TABLE t (id text PRIMARY KEY, n numeric, v text, a int[], u int);
+      INSERT INTO t SELECT repeat('k', g % 23) || g, nullif(g % 37, 5) / 8.0, repeat('ab', g % 13) || repeat('a', g % 3),
+        ARRAY[g % 7, g % 300, g % 7], CASE WHEN g % 3 > 0 THEN g * 7919 % 6007 END FROM generate_series(1, 2500) g
+      """)
+    let queries = [
+      "SELECT id FROM t WHERE n > 1 ORDER BY n DESC, id", "SELECT id FROM t WHERE n IS NULL ORDER BY id",
+      "SELECT id FROM t WHERE v >= 'ababa' ORDER BY v, id", "SELECT id FROM t WHERE a @> '{3}' ORDER BY id",
+      "SELECT id FROM t WHERE u < 3000 ORDER BY u", "SELECT id FROM t WHERE u IS NULL ORDER BY id",
+    ]
+    func texts(_ query: String) throws -> [String] { try session.query(query).rows.compactMap { $0[0].text } }
+    let expected = try queries.map(texts)
+    _ = try session.execute(
+      """
+      CREATE INDEX ON t (n DESC); CREATE INDEX ON t (v); CREATE INDEX ON t USING gin (a); CREATE UNIQUE INDEX ON t (u);
+      SET enable_seqscan = off
+      """)
+    // The second time all are built together.
+    for change in ["SELECT", "ALTER TABLE t ALTER u TYPE bigint"] {
+      _ = try session.execute(change)
+      for (query, rows) in zip(queries, expected) {
+        #expect(try texts("EXPLAIN " + query).contains { $0.contains("_idx") }, "\(query)")
+        #expect(try !rows.isEmpty && texts(query) == rows, "\(query)")
+      }
+    }
+  }
+
+  /// The first is put while rows still come in their order, the second behind those that do not.
+  @Test(arguments: [1, 700, 1500]) func aKeyOfRowsInOrderIsNotTakenAgain(key: Int) throws {
+    let session = try Self.open(stagingSizeBytes: 4000).makeSession()
+    _ = try session.execute(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, u int);
+      INSERT INTO t SELECT g, CASE WHEN g <= 1500 THEN g WHEN g = 2900 THEN \(key) ELSE 9000 - g END FROM generate_series(1, 3000) g
+      """)
+    let change = "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (u)"
+    let error = #expect(throws: DatabaseError.self) { _ = try session.execute(change) }
+    #expect(error?.detail == "Key (u)=(\(key)) is duplicated.")
+    _ = try session.execute("DELETE FROM t WHERE id = 2900; \(change)")
+    #expect(try session.query("SELECT count(DISTINCT id) FROM t")[0][0] == 2999)
+  }
+
   /// The last row has changed behind the snapshot, which the update learns when all others are staged.
   @Test(arguments: levels.dropFirst()) func aLargeUpdateIsRunAgain(isolation: IsolationLevel) throws {
     let database = try Self.open(nil, isolation)

@@ -13,7 +13,7 @@ internal import Values
 //
 // 1. What would outgrow the transaction's memory is staged without going through the write set.
 // 2. What outgrows a chunk waits in the file: tables that are written in one order need no compaction, and no unique key is looked
-//    for among those before. Where the file, or the memory for its merge, is full, what it has is put, and another begins.
+//    for among those before. Where the file, the disk or the memory for the merge is full, what it has is put, and another begins.
 // 3. Entries that come in their order need neither chunk nor file.
 
 /// Collects the entries of a new index, and puts them in key order.
@@ -43,7 +43,7 @@ final class IndexBuilder {
   /// `PackedPut`s, in the order in which they came.
   private var bytes = ByteBuffer(capacity: 1 << 16)
   private var spilled: SpilledEntries?
-  /// Whether all have come in the order of their keys so far, and whether it was ever full.
+  /// Whether those of each chunk have come in the order of their keys, and whether it was ever full.
   private var (isOrdered, isLarge) = (true, false)
   /// Of all keys, and of the chunk's entries.
   private var (longestKeyCount, longestCount) = (0, 0)
@@ -126,8 +126,8 @@ final class IndexBuilder {
   /// False where there is no room for another run.
   private func spill() throws(SQLError) -> Bool {
     let window = max(min(32 << 10, chunkBytes / 64), longestCount)
-    guard let spilled, !entries.isEmpty, spilled.hasRoom(for: bytes.count),
-      spilled.mergeSizeBytes + window <= chunkBytes
+    guard let spilled, !entries.isEmpty, spilled.mergeSizeBytes + window <= chunkBytes,
+      spilled.hasRoom(for: bytes.count, spareSizeBytes: session.database.manager.spareSizeBytes)
     else { return false }
     try takeChunk(spilled.append)
     spilled.endRun(windowSizeBytes: window)
@@ -141,7 +141,7 @@ final class IndexBuilder {
       unsafe Bytes(start: start + $0.offset + PackedPut.headSizeBytes, count: $0.decidingCount)
     }
     let offsets = try isOrdered ? entries.map(\.offset) : RowOrder.sorted(keys: keys).map { entries[Int($0)].offset }
-    var piece = ByteBuffer(capacity: min(bytes.count, 2 * Self.pieceSizeBytes))
+    var piece = ByteBuffer(capacity: min(bytes.count, Self.pieceSizeBytes))
     for place in offsets.indices {
       unsafe prefetch(address: start + offsets[min(place + 12, offsets.count - 1)])
       unsafe try Self.append(PackedPut(at: start + offsets[place]), to: &piece, take)
@@ -152,7 +152,7 @@ final class IndexBuilder {
 
   private func putSpilled(_ duplicate: Duplicate) throws(SQLError) {
     guard spilled?.isEmpty == false, let spilled = spilled.take() else { return }
-    var piece = ByteBuffer(capacity: 2 * Self.pieceSizeBytes)
+    var piece = ByteBuffer(capacity: Self.pieceSizeBytes)
     unsafe try spilled.merge { (entry) throws(SQLError) in
       unsafe try Self.append(entry, to: &piece) { (piece) throws(SQLError) in try put(piece, duplicate) }
     }
@@ -163,10 +163,13 @@ final class IndexBuilder {
   private static func append(_ entry: PackedPut, to piece: inout ByteBuffer, _ take: (Bytes) throws(SQLError) -> Void)
     throws(SQLError)
   {
-    unsafe piece.append(Bytes(entry.bytes))
-    guard piece.count >= pieceSizeBytes else { return }
-    try take(piece.bytes)
-    piece.removeAll()
+    let bytes = unsafe Bytes(entry.bytes)
+    if piece.count + bytes.count > pieceSizeBytes {
+      try take(piece.bytes)
+      piece.removeAll()
+    }
+    // A long row is not copied.
+    if bytes.count > pieceSizeBytes { try take(bytes) } else { piece.append(bytes) }
   }
 
   private func put(_ piece: Bytes, _ duplicate: Duplicate) throws(SQLError) {

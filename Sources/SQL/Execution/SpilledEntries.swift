@@ -13,7 +13,11 @@ final class SpilledEntries {
   init(_ file: TemporaryFile) { self.file = file }
 
   var isEmpty: Bool { runs.isEmpty }
-  func hasRoom(for count: Int) -> Bool { file.hasRoom(for: count) }
+
+  /// The file stays until all that it has is in the store, so the disk must have room for that, too.
+  func hasRoom(for count: Int, spareSizeBytes: UInt64) -> Bool {
+    file.hasRoom(for: count) && file.sizeBytes + 2 * UInt64(count) <= spareSizeBytes
+  }
 
   /// Adds entries to the run that is being written.
   func append(_ entries: Bytes) throws(SQLError) { try file.append(entries) }

@@ -9,7 +9,7 @@ internal import Values
 
 /// Sorted runs and their merge.
 final class SpilledRuns {
-  let file: TemporaryFile
+  private let file: TemporaryFile
   private let orders: [KeyOrder]
   /// The column of each key.
   private let columns: [Int]
@@ -29,7 +29,6 @@ final class SpilledRuns {
   }
 
   var sizeBytes: UInt64 { file.sizeBytes }
-  var count: Int { runs.count }
 
   /// Writes the rows of `store` in the given order as a run.
   func add(_ store: RowStore, _ order: [Int32]) throws(SQLError) {

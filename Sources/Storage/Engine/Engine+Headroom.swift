@@ -39,6 +39,12 @@ extension Engine {
   /// Whether commits are being refused for want of space.
   package var isShortOfSpace: Bool { headroom.isShort.load(ordering: .relaxed) }
 
+  /// What others may take of the disk before commits are refused. Asks the file system.
+  package var spareSizeBytes: UInt64 {
+    guard let free = store.freeSizeBytes else { return .max }
+    return free - min(free, unflushed().sizeBytes + store.headroomBytes)
+  }
+
   /// Why a commit cannot be taken; nil where it can. On a disk that is nearly full this may wait for a flush or a merge.
   ///
   /// - Parameter staged: records that the commit takes in: its flush writes them once more.

@@ -91,7 +91,7 @@ struct StagedParts {
   mutating func add(_ puts: inout PackedPuts, as operation: UInt64) throws(TransactionError) {
     guard let first = unsafe puts.first else { return }
     let (transaction, staged, kind) = (self.transaction, self.staged, WriteBatch.Kind.put.rawValue)
-    let (space, known) = unsafe (StagedWrites.space(first.key), try firstStaged(from: first.key))
+    let (space, known) = unsafe (StagedWrites.space(first.key), try firstStaged(among: puts, from: first.key))
     var last: PackedPut?
     var run = unsafe StagedKeys.Run()
     while let next = unsafe puts.first, unsafe StagedWrites.space(next.key) == space {
@@ -118,10 +118,20 @@ struct StagedParts {
     unsafe try finish(through: operation, &run)
   }
 
-  /// The first key from `key` on that has a record, if its space has such a key.
-  private func firstStaged(from key: UnsafeRawBufferPointer) throws(TransactionError) -> [UInt8]? {
+  /// The first key with a record from `key` up to the greatest that is unique.
+  private func firstStaged(among puts: PackedPuts, from key: UnsafeRawBufferPointer) throws(TransactionError)
+    -> [UInt8]?
+  {
     guard newest > .zero, unsafe staged.mayHave(key) else { return nil }
-    let range = KeyRange(lower: unsafe Array(key), upper: nil)
+    // Without an end, each piece of an index that is filled anew would pass all the deleted records that lie behind it.
+    var rest = unsafe puts
+    var greatest: UnsafeRawBufferPointer?
+    while let next = unsafe rest.first {
+      if unsafe next.isUnique && compareKeys(greatest ?? key, next.key) <= 0 { unsafe greatest = unsafe next.key }
+      unsafe rest.remove(first: next)
+    }
+    guard let greatest = unsafe greatest else { return nil }
+    let range = unsafe KeyRange(lower: Array(key), upper: Array(greatest) + [0])
     let cursor = try StagedCursor(transaction, staged, range, at: newest, isReverse: false)
     return try cursor.next() ? unsafe Array(cursor.key) : nil
   }

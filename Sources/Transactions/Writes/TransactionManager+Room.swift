@@ -7,6 +7,7 @@ internal import Storage
 
 extension TransactionManager {
   package var isShortOfSpace: Bool { engine.isShortOfSpace }
+  package var spareSizeBytes: UInt64 { engine.spareSizeBytes }
 
   /// - Throws: `diskFull`; nothing has happened then.
   @inline(__always)
