@@ -170,7 +170,7 @@ public final class Database: Sendable {
     }
   }
 
-  /// - Parameter isWatched: what it reads is remembered, so that `hasChanged` can be asked of it.
+  /// - Parameter isWatched: what it reads is remembered, so that `moveToNewest` can be asked of it.
   func begin(
     _ isolation: IsolationLevel?, isReadOnly: Bool, attempt: Int = 0, isWatched: Bool = false
   ) throws(DatabaseError) -> Transaction {

@@ -179,12 +179,12 @@ extension Transaction {
 
   // MARK: Watching
 
-  /// Moves the snapshot to the newest and returns false, unless commits since have touched what the transaction has read, or
+  /// Moves the snapshot to the newest and returns true, unless commits since have touched what the transaction has read, or
   /// that is not known. One that only reads knows it with `TransactionOptions.isWatched`.
-  package func hasChanged() throws(TransactionError) -> Bool {
+  package func moveToNewest() throws(TransactionError) -> Bool {
     try checkActive()
-    guard let hold = unsafe hold, hold.version != manager.visibleVersion else { return false }
-    return try moveSnapshot(keeping: unsafe footprint.mark, isFirstStatement: false) != nil
+    guard let hold = unsafe hold, hold.version != manager.visibleVersion else { return true }
+    return try moveSnapshot(keeping: unsafe footprint.mark, isFirstStatement: false) == nil
   }
 
   // MARK: Moving

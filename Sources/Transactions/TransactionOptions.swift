@@ -34,7 +34,7 @@ package struct TransactionOptions: Sendable {
   package var givesWay = true
   /// Nothing follows the first statement: what it reads need not be remembered to move the snapshot.
   package var isOneStatement = false
-  /// Repeatable read: what is read is remembered though nothing is written, so that `hasChanged` can be asked.
+  /// Repeatable read: what is read is remembered though nothing is written, so that `moveToNewest` can be asked.
   package var isWatched = false
 
   package init(

@@ -237,7 +237,7 @@ extension SQLSession {
     // The next statement reads the catalog again.
     if !hasRun, let transaction, transaction.isolation != .readCommitted, !transaction.isReadOnly {
       transaction.forgetRead(of: KeySpace.catalogVersion)
-      _ = try sqlErrors { () throws(TransactionError) in try transaction.hasChanged() }
+      _ = try sqlErrors { () throws(TransactionError) in try transaction.moveToNewest() }
     }
     return "LOCK TABLE"
   }

@@ -109,7 +109,7 @@ final class Observation: Sendable {
     }
     guard let taken else { return }
     // What cannot be known is asked of the query itself.
-    let hasChanged = (try? taken.transaction.inner.hasChanged()) ?? true
+    let hasChanged = (try? taken.transaction.inner.moveToNewest()) != true
     if hasChanged { watch.end(taken) }
     shared.withLock { $0.state = hasChanged ? .changed : .watched(taken) }
     if hasChanged { wake() }

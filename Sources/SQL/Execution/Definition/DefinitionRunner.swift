@@ -257,7 +257,7 @@ final class DefinitionRunner {
     let holders = try [table] + catalog().descendants(of: table)
     return try sqlErrors { () throws(TransactionError) in
       for holder in holders where try transaction.isChanged(in: KeySpace.range(holder.storage)) {
-        return try !transaction.hasChanged()
+        return try transaction.moveToNewest()
       }
       return true
     }
