@@ -58,6 +58,7 @@ final class Core: Sendable {
       throw DatabaseError(opening: path, error)
     }
     (self.disk, log, refusal) = (opening.disk, opening.log, opening.refusal)
+    if opening.refusal == nil, !options.isReadOnly { Self.removeLeftFiles(in: path, disk) }
     do {
       var engineOptions = options.engineOptions()
       tuning.engine(&engineOptions)
@@ -113,6 +114,7 @@ final class Core: Sendable {
       opening = try ClusterOpening(path, disk, node, options, tuning)
       log = opening.log
     } catch { throw DatabaseError(opening: path, error) }
+    Self.removeLeftFiles(in: path, disk)
     do {
       var engineOptions = options.engineOptions()
       tuning.engine(&engineOptions)
@@ -150,6 +152,15 @@ final class Core: Sendable {
     } catch {
       try? log.close()
       throw DatabaseError(opening: path, error)
+    }
+  }
+
+  /// The temporary files (`SQLDatabase.temporaryFile`) of a process that was killed. For who has the directory's lock; what
+  /// cannot be removed only takes space.
+  private static func removeLeftFiles(in path: String, _ disk: any Disk) {
+    for name in (try? disk.list(path)) ?? [] {
+      guard let number = UInt64(name.dropFirst(5).dropLast(4)), name == "sort-\(number).tmp" else { continue }
+      try? disk.remove("\(path)/\(name)")
     }
   }
 

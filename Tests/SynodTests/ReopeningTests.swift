@@ -34,6 +34,18 @@ import Testing
     try database.close()
   }
 
+  @Test func temporaryFilesOfAProcessThatWasKilledAreRemoved() throws {
+    let path = NSTemporaryDirectory() + "synod-reopening-\(UInt64.random(in: 0 ... .max))"
+    defer { try? FileManager.default.removeItem(atPath: path) }
+    try Database.open(at: path).close()
+    for name in ["sort-0.tmp", "sort-17.tmp", "sort-mine.tmp"] {
+      try Data([1]).write(to: URL(filePath: "\(path)/\(name)"))
+    }
+    try Database.open(at: path).close()
+    #expect(
+      try FileManager.default.contentsOfDirectory(atPath: path).filter { $0.hasPrefix("sort") } == ["sort-mine.tmp"])
+  }
+
   @Test(arguments: [10, 40_000]) func closingLeavesLittleToReplay(rows: Int) throws {
     let path = NSTemporaryDirectory() + "synod-reopening-\(UInt64.random(in: 0 ... .max))"
     defer { try? FileManager.default.removeItem(atPath: path) }
