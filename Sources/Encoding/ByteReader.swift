@@ -99,6 +99,7 @@
       return unsafe try readAnyLengthPrefixed()
     }
     unsafe offset &+= 1 &+ count
+    // The length was read from them, so the bytes have an address.
     return unsafe UnsafeRawBufferPointer(start: bytes.baseAddress.unsafelyUnwrapped + (offset &- count), count: count)
   }
 

@@ -14,7 +14,7 @@ internal import Values
 // 1. What would outgrow the transaction's memory is staged without going through the write set.
 // 2. What outgrows a chunk waits in the file: tables that are written in one order need no compaction, and no unique key is looked
 //    for among those before. Where the file, the disk or the memory for the merge is full, what it has is put, and another begins.
-// 3. Entries that come in their order need neither chunk nor file.
+// 3. Entries that come in their order are not sorted and need no file; from the second chunk on, chunks are small.
 
 /// Collects the entries of a new index, and puts them in key order.
 @safe

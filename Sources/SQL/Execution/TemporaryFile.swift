@@ -2,8 +2,8 @@ internal import Platform
 internal import Syntax
 internal import Values
 
-// The file has no name that survives a crash: it is removed when it is opened anew or the statement ends. Nothing of it is
-// synced, since it is of no use afterwards.
+// The file is removed when its operator goes; after a crash, when the database is opened (`Core.removeLeftFiles`). Nothing of it
+// is synced, since it is of no use afterwards.
 
 /// A temporary file for one operator.
 final class TemporaryFile {

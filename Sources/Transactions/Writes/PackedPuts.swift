@@ -6,7 +6,7 @@
 @unsafe @frozen @usableFromInline package struct PackedPut {
   @inlinable package static var headSizeBytes: Int { 8 }
 
-  /// What comes before the key, little endian.
+  /// What comes before the key, little endian. Both counts must be below 2 GiB, as those of rows and their keys are.
   ///
   /// - Parameter isUnique: the key must not have a value yet.
   @inlinable package static func head(keyCount: Int, valueCount: Int, isUnique: Bool) -> UInt64 {

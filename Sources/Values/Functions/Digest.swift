@@ -4,7 +4,7 @@ internal import Syntax
 
 /// One of OpenSSL's hash functions.
 ///
-/// `@unchecked Sendable`: OpenSSL lets threads share an algorithm.
+/// `@unchecked Sendable`: the algorithm is never changed or freed, and each hash has a state of its own.
 @safe struct Digest: @unchecked Sendable {
   static let md5 = Digest(fetching: "MD5")
   static let sha1 = Digest(fetching: "SHA1")
