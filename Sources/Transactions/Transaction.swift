@@ -257,8 +257,13 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   {
     guard isMindfulOfReads else { return true }
     guard try cursor.snapshot == currentSnapshot() else { return false }
-    if case .nothing = unsafe try own(key, asOf: view) { unsafe footprint.addPoint(key) }
+    unsafe try countAsRead(key)
     return true
+  }
+
+  /// The same where the snapshot cannot have moved since.
+  package func countAsRead(_ key: UnsafeRawBufferPointer) throws(TransactionError) {
+    if isMindfulOfReads, case .nothing = unsafe try own(key, asOf: view) { unsafe footprint.addPoint(key) }
   }
 
   /// What the transaction itself says of `key`, up to the operation `view`; nil: all.

@@ -34,8 +34,12 @@ struct EntryDecoder {
       if let slot { frame[slot] = value }
     }
     guard !rowKeyColumns.isEmpty else { return }
-    let row = try IndexEntry.rowKeyPart(entry, key: key)
-    offset = 0
+    try decode(rowKeyPart: try IndexEntry.rowKeyPart(entry, key: key), into: frame, arena)
+  }
+
+  @inline(__always)
+  func decode(rowKeyPart row: Bytes, into frame: Frame, _ arena: Arena) throws(SQLError) {
+    var offset = 0
     for (column, slot) in rowKeyColumns {
       let value = try KeyCodec.decode(row, &offset, column, arena)
       if let slot { frame[slot] = value }

@@ -20,7 +20,8 @@ final class NearestSource: TableSource {
   private let order: NearestOrder
   private let query: CompiledExpression
   private let distance: CompiledExpression
-  private let lists: ItemLists
+  private let lists: ListReader
+  private let intervals: IntervalReader
   private var surroundings: Surroundings?
   /// How far the search before had to reach: the next one, for another outer row, begins a little short of that.
   private var radius: Double?
@@ -39,7 +40,8 @@ final class NearestSource: TableSource {
     order = plan.path.nearest!
     query = try CompiledExpression(order.item.query)
     distance = try CompiledExpression(order.distance)
-    lists = ItemLists(state, plan, transaction)
+    lists = ListReader(state, plan.scan.table, transaction)
+    intervals = IntervalReader(state, plan, transaction)
     try super.init(state, plan, transaction: transaction)
   }
 
@@ -64,6 +66,7 @@ final class NearestSource: TableSource {
   override func close() {
     forget()
     lists.close()
+    intervals.close()
     ahead.close()
   }
 
@@ -74,10 +77,11 @@ final class NearestSource: TableSource {
 
   private func searchOn() throws(SQLError) {
     lists.reset(unsafe transaction)
+    intervals.reset(unsafe transaction)
     let before = seen.count
     far += waiting
     if let search = surroundings?.wider(found: before, new: newlySeen),
-      let rows = try lists.rows(lists.placed(search.need, order.item), most: order.mostRows)
+      let rows = try rows(search.need)
     {
       try read(rows.filter { seen.insert($0.array).inserted })
       reach = Row.rank(search.distance)
@@ -88,6 +92,16 @@ final class NearestSource: TableSource {
     }
     newlySeen = seen.count - before
     try sort(reach == nil ? Self.firstRows : far.count)
+  }
+
+  /// The keys of the rows that a search finds; nil where it is better to read the table.
+  private func rows(_ need: ItemNeed) throws(SQLError) -> [Bytes]? {
+    let need = order.item.placed(need, in: plan.path.index?.storage ?? plan.scan.table.storage)
+    if let stream = IntervalReader.Stream(need) { return try intervals.rows(stream, most: order.mostRows) }
+    guard case .some(let count, let items) = need,
+      let rows = try lists.rows(in: count, of: items, within: Stretch(), most: .max), rows.count <= order.mostRows
+    else { return nil }
+    return rows.map { lists.lasting.copy(lists.key(of: $0)) }
   }
 
   /// So many are mostly more than are asked for.

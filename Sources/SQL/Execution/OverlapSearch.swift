@@ -14,6 +14,9 @@ final class OverlapSearch {
   /// Whether the path's equalities name whole groups.
   private let areGroupsGiven: Bool
   private let arena = Arena(initialBytes: 64)
+  /// To the next group, and back to the last range that begins before the one sought.
+  private var forward = ScanCursor()
+  private var backward = ScanCursor()
 
   init?(_ path: AccessPath) throws(SQLError) {
     guard let overlapped = path.overlapped, let place = path.index?.disjointPlace else { return nil }
@@ -67,9 +70,17 @@ final class OverlapSearch {
     -> [UInt8]?
   {
     try sqlErrors { () throws(TransactionError) in
-      let cursor = try transaction.cursor(range, reverse: reverse)
-      defer { cursor.close() }
-      return try cursor.next() ? unsafe Array(cursor.key) : nil
+      func first(_ kept: inout ScanCursor) throws(TransactionError) -> [UInt8]? {
+        let cursor = try kept.open(range, transaction, reverse: reverse)
+        defer { kept.rest(isLast: false) }
+        return try cursor.next() ? unsafe Array(cursor.key) : nil
+      }
+      return try reverse ? first(&backward) : first(&forward)
     }
+  }
+
+  func close() {
+    forward.close()
+    backward.close()
   }
 }

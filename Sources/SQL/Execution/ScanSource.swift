@@ -483,7 +483,7 @@ final class IndexScanSource: TableSource {
   override func open() throws(SQLError) {
     try begin()
     pause()
-    if plan.scan.asOf != nil { cursor.close() }
+    if plan.scan.asOf != nil { close() }
     if !plan.path.hasBounds, let index = plan.path.index {
       ranges = [KeySpace.range(index.storage)]
     } else {
@@ -586,6 +586,7 @@ final class IndexScanSource: TableSource {
   override func close() {
     pause()
     cursor.close()
+    overlaps?.close()
     ahead.close()
   }
 }

@@ -45,7 +45,9 @@ struct SourceBuilder {
         return unsafe try SkipScanSource(state, plan, skips, transaction: state.transaction)
       }
       if plan.path.nearest != nil { return unsafe try NearestSource(state, plan, transaction: state.transaction) }
-      if !plan.path.items.isEmpty { return unsafe try ItemScanSource(state, plan, transaction: state.transaction) }
+      if let listing = plan.path.listing {
+        return unsafe try ListScanSource(state, plan, listing, transaction: state.transaction)
+      }
       if plan.path.index != nil {
         return unsafe adaptive(try IndexScanSource(state, plan, transaction: state.transaction))
       }

@@ -350,7 +350,7 @@ final class JoinPlanner {
 
   /// A lookup that ends with its first row. With a filter that may come late, or never.
   private static func toFirstRow(_ node: PlanNode) -> PlanNode {
-    guard case .scan(let plan) = node.kind, plan.filter == nil, plan.entryFilter == nil, plan.path.items.isEmpty,
+    guard case .scan(let plan) = node.kind, plan.filter == nil, plan.entryFilter == nil, plan.path.listing == nil,
       plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle), node.rows > 1
     else { return node }
     var first = node

@@ -91,8 +91,8 @@ package struct AccessPath: Sendable {
   package var otherEnds: [(bound: RangeBound, isLower: Bool)] = []
   /// Without other bounds: the entries whose first column is null are left out.
   package var skipsNulls = false
-  /// Conditions on the parts of an index's columns, which are all to hold.
-  package var items: [ItemCondition] = []
+  /// In the place of all bounds; `index` is that of its first list.
+  var listing: Listing?
   package var nearest: NearestOrder?
   /// What the range of an exclusion constraint must overlap or touch. Columns between the equal ones and it are skipped.
   package var overlapped: TypedExpression?
@@ -110,7 +110,7 @@ package struct AccessPath: Sendable {
   package var conditions: [TypedExpression] = []
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
-    !equal.isEmpty || lower != nil || upper != nil || skipsNulls || !items.isEmpty || overlapped != nil
+    !equal.isEmpty || lower != nil || upper != nil || skipsNulls || listing != nil || overlapped != nil
       || identities != nil || skips != nil
   }
 }

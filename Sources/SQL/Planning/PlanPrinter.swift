@@ -290,6 +290,9 @@ struct PlanPrinter {
       if let condition = TypedExpression.conjunction(plan.path.conditions) {
         detail(depth, plan.path.identities == nil ? "Index Cond" : "TID Cond", printer.condition(condition))
       }
+      let others = Set(
+        plan.path.listing?.lists.map(\.index.name).filter { $0 != plan.path.listing?.lists[0].index.name } ?? [])
+      if !others.isEmpty { detail(depth, "Intersected With", others.sorted().joined(separator: ", ")) }
       if let skips = plan.path.skips { detail(depth, "Skip", text(of: skips, plan)) }
       if plan.path.fetchesLongColumns {
         detail(depth, "Long Columns", plan.otherPlaces.map { plan.scan.table.columns[$0].name }.joined(separator: ", "))

@@ -56,6 +56,10 @@ extension Planner {
     return nil
   }
 
+  private static let searchSymbols: Set = [
+    "&&", "@>", "<@", "~=", "-|-", "@@", "@@@", "@?", "?", "?|", "?&", "%", "<%", "%>", "<<%", "%>>",
+  ]
+
   /// The fraction of rows that satisfy `condition`.
   func selectivity(_ condition: TypedExpression) -> Double {
     if let (comparison, left, right) = condition.anyComparison {
@@ -89,7 +93,7 @@ extension Planner {
     case .call(let function, let operands):
       if case .like? = function.intrinsic { return 0.05 }
       if TextBeginning(function) != nil { return 0.05 }
-      if let symbol = function.symbol, ["&&", "@>", "<@", "~=", "-|-"].contains(symbol) { return 0.01 }
+      if let symbol = function.symbol, Self.searchSymbols.contains(symbol) { return Self.itemShare }
       if let symbol = function.symbol, operands.contains(where: { ItemClass.nested.serves(symbol, $0.type.id) }) {
         return 0.01
       }

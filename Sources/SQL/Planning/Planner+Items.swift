@@ -2,39 +2,37 @@ internal import Syntax
 internal import Values
 
 // Indexes that find rows by items: conditions on the parts of a column (`@@`, `@>`, `&&`, `= ANY (column)`, …), and the rows that
-// are nearest to a value. What the index finds is tested again, so every condition stays a filter too.
+// are nearest to a value.
 
 extension Planner {
-  /// What the index can do for the conditions; nil if it can do nothing.
-  func itemPath(
+  /// A word or an element is in a few of all rows.
+  static let itemShare = 0.01
+
+  /// A list for each of the conditions that the index serves.
+  func itemLists(
     _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ own: SlotSet
-  ) -> Candidate? {
-    guard impliedParts(of: index, scan, conditions) != nil else { return nil }
-    var path = AccessPath(index: index.isPrimary ? nil : index)
-    for condition in conditions {
-      guard let item = itemCondition(condition, scan, index, own) else { continue }
+  ) -> [IndexList] {
+    guard impliedParts(of: index, scan, conditions) != nil else { return [] }
+    return conditions.compactMap { condition in
+      guard let (item, isOrdered, isExact) = itemCondition(condition, scan, index, own) else { return nil }
+      let isFixed = slots(item.query).isEmpty && !item.query.hasParameter
       // What lies on one side of a range may be most of the index.
       if item.parts == .spans, ["<<", ">>", "&<", "&>"].contains(item.symbol),
-        !slots(item.query).isEmpty || item.query.hasParameter || fraction([condition], of: scan) > 1 / Cost.fetch
+        !isFixed || fraction([condition], of: scan) > 1 / Cost.fetch
       {
-        continue
+        return nil
       }
-      path.items.append(item)
-      path.conditions.append(condition)
+      let isKnown =
+        item.parts == .values
+        || isFixed && rows(scan.table) >= Cost.leastRows && (item.parts.isOfIntervals || !item.query.hasSubplan)
+      let subject = expression(of: index.keys[item.place], scan)
+      let computing = subject.map { $0.isSlow ? Cost.slowCall : longCost(scan, slots($0)) } ?? 0
+      let testing = item.parts == .values || item.parts.isOfIntervals ? 0 : Cost.itemTest
+      return IndexList(
+        index: index, search: .items(item), conditions: [condition], isOrdered: isOrdered, isExact: isExact,
+        share: isKnown ? fraction([condition], of: scan) : Self.itemShare, isKnown: isKnown,
+        testCost: computing + testing)
     }
-    guard !path.items.isEmpty else { return nil }
-    let isKnown = path.items.allSatisfy {
-      [.spans, .shapes, .nested].contains($0.parts) && slots($0.query).isEmpty && !$0.query.hasParameter
-    }
-    let isPlain = path.items.allSatisfy { $0.parts == .values }
-    let share = isPlain || isKnown && rows(scan.table) >= Cost.leastRows ? fraction(path.conditions, of: scan) : 0.01
-    func cost(_ total: Double) -> Double {
-      // A word or an element is in a few of all rows; how many values meet one that is known, the sample tells.
-      let matched = max(1, total * share)
-      return Cost.seek * Double(path.items.count) + matched * (Cost.fetch + Cost.test * Double(conditions.count))
-    }
-    let total = rows(scan.table)
-    return (path, TypedExpression.conjunction(conditions), cost(total), cost(max(total, Cost.leastRows)))
   }
 
   /// The index's rows in the order of `key`; nil if that is no distance from a value that it knows.
@@ -53,20 +51,27 @@ extension Planner {
     return (path, TypedExpression.conjunction(conditions), cost(total), cost(total))
   }
 
+  /// And what is to be expected of its need.
   private func itemCondition(
     _ condition: TypedExpression, _ scan: TableScan, _ index: IndexDescriptor, _ own: SlotSet
-  ) -> ItemCondition? {
-    items(condition, scan, index, own).first { item in
+  ) -> (item: ItemCondition, isOrdered: Bool, isExact: Bool)? {
+    for item in items(condition, scan, index, own) {
       guard item.parts.serves(item.symbol, item.queryType),
         item.parts != .values || KeyConditions.isCompatible(item.queryType, with: item.column)
-      else { return false }
-      guard let known = item.query.constantValue else { return true }
+      else { continue }
       let arena = Arena(initialBytes: 64)
       defer { withExtendedLifetime(arena) {} }
+      guard let known = item.query.constantValue,
+        let found = try? item.need(known.value(in: arena), setting: { _ in nil })
+      else {
+        let isOrdered = !item.parts.isOfIntervals && !item.symbol.hasPrefix("%")
+        return (item, isOrdered, item.parts.mayBeExact(item.column, item.symbol, item.queryType))
+      }
       // The whole table would be read, where another index may help.
-      if case .anything? = try? item.need(known.value(in: arena), setting: { _ in nil }) { return false }
-      return true
+      if case .anything = found.need { continue }
+      return (item, !item.parts.isOfIntervals && found.need.isOfItems(), found.isExact)
     }
+    return nil
   }
 
   /// The ways to read an operator's call as one of a column of the index and a value.
@@ -91,19 +96,23 @@ extension Planner {
 }
 
 extension ItemCondition {
-  /// What a row must have, where the query has this value.
-  func need(_ value: Value, setting: (String) -> String?) throws(SQLError) -> ItemNeed {
+  /// What a row must have, where the query has this value, and whether that is enough.
+  func need(_ value: Value, setting: (String) -> String?) throws(SQLError) -> (need: ItemNeed, isExact: Bool) {
     let values = !isOfAny || value.isNull ? [value] : try ArrayView(value.bytes).values
-    return .any(
-      of: try values.map { (value) throws(SQLError) in
-        try parts.need(column, symbol, value, queryType, setting: setting)
-      })
+    let needs = try values.map { (value) throws(SQLError) in
+      try parts.need(column, symbol, value, queryType, setting: setting)
+    }
+    return (.any(of: needs.map(\.need)), needs.allSatisfy(\.isExact))
   }
 
   /// Whether a row has one entry, in intervals whose rows can be given as they are found.
   var hasIntervals: Bool { parts == .nested || parts == .shapes || parts == .spans && TypeTable.isRange(column) }
 
   var queryType: TypeID { isOfAny ? query.type.element ?? query.type.id : query.type.id }
+}
+
+extension ItemClass {
+  fileprivate var isOfIntervals: Bool { self == .spans || self == .shapes || self == .nested }
 }
 
 extension IndexDescriptor {
@@ -119,6 +128,22 @@ extension TypedExpression {
     "<<%": "%>>", "<<": ">>", ">>": "<<", "<<=": ">>=", ">>=": "<<=", "<->": "<->", "<<->": "<->>", "<<<->": "<->>>",
     "-|-": "-|-",
   ]
+
+  /// Whether it takes a row's text apart into words, or calls a user's function for the row: as long as a hundred plain tests.
+  var isSlow: Bool {
+    contains { part in
+      guard case .call(let function, _) = part.node else { return false }
+      let isCalled = function.routine != 0 && function.symbol == nil && function.inlined == nil
+      return (isCalled || part.findsWords || function.inlined?.contains(\.findsWords) == true)
+        && part.contains(\.isColumn)
+    }
+  }
+
+  /// Whether it is a call that makes a tsvector of texts or documents.
+  var findsWords: Bool {
+    guard type.id == .tsvector, case .call(let function, _) = node else { return false }
+    return function.name.hasSuffix("to_tsvector")
+  }
 
   /// The citext that is read as a text: it has the same trigrams.
   fileprivate var withoutCastOfFolded: TypedExpression {

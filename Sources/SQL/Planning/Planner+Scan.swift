@@ -25,18 +25,21 @@ extension Planner {
     where mayHelp(indexes[place], scan, keys, wanted.first) || rareValues(of: indexes[place], scan, conditions) != nil {
       if let found = path(scan, indexes[place], conditions, keys, needed) { paths.append(found) }
     }
+    var items: [[IndexList]] = []
     for index in scan.table.indexes where index.hasItems || index.beginsNested {
-      if let found = itemPath(scan, index, conditions, own) {
-        paths.append(found)
+      if case let lists = itemLists(scan, index, conditions, own), !lists.isEmpty {
+        items.append(lists)
       } else if limit != nil, let key = wanted.first, !paths.contains(where: { mayHaveFew($0.path, own) }),
         let found = nearestPath(scan, index, key, conditions, own)
       {
         paths.append(found)
       }
     }
-    if seeksRareValues, paths.contains(where: { !$0.path.equal.isEmpty }) { paths.removeAll { $0.path.equal.isEmpty } }
     let isOne = paths.contains { $0.path.isPoint }
     let resulting = isOne ? min(total, 1) : max(total * fraction(conditions, of: scan), total < 1 ? total : 0.001)
+    let request = ScanRequest(scan: scan, conditions: conditions, keys: keys, needed: needed, rows: resulting)
+    addListPaths(request, items: items, isLimited: limit != nil, to: &paths)
+    if seeksRareValues, paths.contains(where: { !$0.path.equal.isEmpty }) { paths.removeAll { $0.path.equal.isEmpty } }
     var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double)?
     for place in paths.indices {
       for reverse in [false, true] where !reverse || !wanted.isEmpty {
@@ -45,6 +48,7 @@ extension Planner {
         let shared = Planner.shared(order, wanted)
         if reverse && shared == 0 { continue }
         var weight = paths[place].weight
+        let startup = paths[place].path.listing.map { self.startup(of: $0, scan.table) } ?? 0
         if !wanted.isEmpty {
           // Rows that are equal in the keys that are in order are sorted together.
           var group = shared == 0 ? resulting : 1
@@ -55,13 +59,11 @@ extension Planner {
           if let limit, shared > 0 {
             taken = min(resulting, max(limit, 1) + group - 1)
             weight *= min(1, taken / max(resulting, 1))
-            weight = min(paths[place].weight, weight + unevenness(of: paths[place], among: paths, total))
-            // Lists are read whole before their first row.
-            if !paths[place].path.items.isEmpty { weight += resulting * Cost.indexRow }
+            weight = min(paths[place].weight, startup + weight + unevenness(of: paths[place], among: paths, total))
           }
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
         } else if let limit, resulting > limit {
-          weight *= max(limit, 1) / resulting
+          weight = min(weight, startup + weight * max(limit, 1) / resulting)
         }
         if !mayReadWhole, shared == 0, !paths[place].path.hasBounds, paths[place].path.index?.predicate == nil {
           weight += Cost.forbidden
@@ -70,7 +72,6 @@ extension Planner {
         best = (place, reverse, order, weight)
       }
     }
-    let request = ScanRequest(scan: scan, conditions: conditions, keys: keys, needed: needed, rows: resulting)
     if let skipping = skipScan(request, wanted: wanted, toBeat: best!.weight) { return skipping }
     var chosen = paths.remove(at: best!.place)
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
@@ -84,13 +85,13 @@ extension Planner {
   /// What it may cost that the rows which pass a filter are not spread evenly over the order, where another way need not test so
   /// much: the jobs of a queue that are done lie before all that are not, whatever the table was like when it was planned.
   private func unevenness(of path: Candidate, among paths: [Candidate], _ total: Double) -> Double {
-    guard paths.count > 1, let count = path.filter?.conjuncts.count else { return 0 }
+    guard paths.count > 1, path.path.listing == nil, let count = path.filter?.conjuncts.count else { return 0 }
     return paths.contains { $0.filter?.conjuncts.count ?? 0 < count } ? min(total / 20, 2000) : 0
   }
 
   /// Whether the path's rows lie between ends that are not known yet. If they are few, a search for the nearest of them by
   /// another index ends by reading the table.
-  private func mayHaveFew(_ path: AccessPath, _ own: SlotSet) -> Bool {
+  func mayHaveFew(_ path: AccessPath, _ own: SlotSet) -> Bool {
     (path.lower != nil || path.upper != nil)
       && path.conditions.contains { $0.hasParameter || $0.hasSubplan || !slots($0).isSubset(of: own) }
   }
@@ -124,7 +125,7 @@ extension Planner {
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
   /// and nothing before policies.
   private func isOfEntry(_ condition: TypedExpression, _ scan: TableScan, _ path: AccessPath) -> Bool {
-    guard let index = path.index, !index.hasItems, path.items.isEmpty, !path.isIndexOnly, !path.isPoint,
+    guard let index = path.index, !index.hasItems, path.listing == nil, !path.isIndexOnly, !path.isPoint,
       scan.guards.isEmpty
     else { return false }
     return !condition.contains { !$0.isLeakproofStep }

@@ -32,6 +32,8 @@ final class Planner {
   var mayMemoize = true
   /// `enable_mergejoin`.
   var mayMerge = true
+  /// `enable_bitmapscan`.
+  var mayCombineIndexes = true
   /// `enable_seqscan`.
   var mayReadWhole = true
   /// How many more derived tables may be planned again, to be merged.
@@ -102,7 +104,12 @@ final class Planner {
     /// Of a column that abridged rows lack.
     static let longByte = 0.01
     static let indexRow = 1.8
+    /// An entry of a list that is in the table's order.
+    static let listed = 0.8
     static let test = 0.3
+    /// Of the parts of a value, and of what `isSlow`.
+    static let itemTest = 3.0
+    static let slowCall = 100.0
     static let hashBuild = 3.5
     static let hashProbe = 1.8
     static let merge = 1.0
@@ -451,6 +458,13 @@ final class Planner {
 
   /// Cheap tests first; true ones not at all.
   func ordered(_ filters: [TypedExpression]) -> [TypedExpression] {
+    var filters = filters
+    if let slow = filters.dropLast().firstIndex(where: \.isSlow), !filters.contains(where: \.callsVolatile) {
+      // Only what cannot fail: `is_number(x) AND x::int > 0`.
+      func mayFail(_ filter: TypedExpression) -> Bool { filter.contains { !$0.isLeakproofStep } }
+      let later = Array(filters[slow...])
+      filters.replaceSubrange(slow..., with: later.filter { !mayFail($0) } + later.filter(mayFail))
+    }
     guard filters.contains(where: { $0.constantValue != nil || $0.hasSubplan }) else { return filters }
     let kept = filters.filter { $0.constantValue != .bool(true) }
     return kept.filter { !$0.hasSubplan } + kept.filter(\.hasSubplan)

@@ -128,6 +128,20 @@ final class SampleColumns: Sendable {
   private let known = Mutex<[Int: SampleColumn]>([:])
   private let cuts = Mutex<[Int: SampleCut]>([:])
   private let trends = Mutex<[SIMD2<Int>: Int]>([:])
+  private let vectors = Mutex<[(call: TypedExpression, values: [Datum])]>([])
+
+  /// What a call that `findsWords` gives for the first `count` rows: to compute that takes longer than most searches. Those of the
+  /// last four calls are kept.
+  ///
+  /// - Parameter call: over the places of the columns.
+  func words(_ call: TypedExpression, count: Int, _ compute: () -> [Datum]) -> [Datum] {
+    if let known = vectors.withLock({ $0.first { $0.values.count >= count && $0.call.isSame(as: call) } }) {
+      return known.values
+    }
+    let values = compute()
+    vectors.withLock { $0 = $0.suffix(3) + [(call, values)] }
+    return values
+  }
 
   /// See `SampleColumn.trend`. Only of integers, dates and times.
   func trend(_ place: Int, along key: Int, of table: TableDescriptor, _ rows: [[UInt8]]) -> Int {

@@ -93,7 +93,7 @@ final class SampledTable {
   private func trial(of predicate: TypedExpression) -> Int? {
     guard canTry(predicate) else { return nil }
     if let known = trials.firstIndex(where: { $0.predicate.isSame(as: predicate) }) { return known }
-    if let rows = byColumn(predicate) {
+    if let rows = byColumn(predicate) ?? byWords(predicate) {
       trials.append(Trial(predicate: predicate, holds: rows))
     } else {
       guard let test = try? CompiledExpression(predicate, asCondition: true) else { return nil }
@@ -107,9 +107,7 @@ final class SampledTable {
     let untried = rows & ~trial.tried
     guard untried != .zero, let (test, decoder) = trial.program else { return }
     let (values, arena, isNullTest) = (values, arena, trial.predicate.isNullTestOfColumn)
-    var context = EvaluationContext(arena: arena, format: format)
-    context.format.now = EvaluationContext.clock()
-    context.statementTime = context.format.now
+    var context = makeContext()
     trial.tried |= untried
     trial.holds |= SampleRows(first: count) { row in
       guard untried.has(row) else { return false }
@@ -118,6 +116,55 @@ final class SampledTable {
       return Bytes.with(sample.rows[row]) { bytes in
         unsafe (try? decoder.decodeUncut(bytes, into: values.base + base)).map { $0 || isNullTest } == true
           && (try? test.holds(values.frame, &context)) == true
+      }
+    }
+  }
+
+  private func makeContext() -> EvaluationContext {
+    var context = EvaluationContext(arena: arena, format: format)
+    context.format.now = EvaluationContext.clock()
+    context.statementTime = context.format.now
+    return context
+  }
+
+  /// The rows that satisfy a search in words that are computed, or an OR with one; nil for any other predicate.
+  private func byWords(_ predicate: TypedExpression) -> SampleRows? {
+    guard predicate.contains(\.findsWords) else { return nil }
+    switch predicate.node {
+    case .or(let arms): return arms.reduce(.zero) { $0 | hits([$1]).rows }
+    case .and(let parts): return hits(parts).rows
+    case .not(let part), .isTruth(let part, .isTrue, true): return ~hits([part]).rows
+    default: break
+    }
+    guard case .call(let function, var operands) = predicate.node, operands.count == 2,
+      let place = operands.firstIndex(where: { $0.type.id == .tsvector }), !operands[1 - place].contains(\.isColumn)
+    else { return nil }
+    let subject = operands[place]
+    operands[place] = .column(0, subject.type)
+    guard let test = try? CompiledExpression(TypedExpression(.call(function, operands), .bool), asCondition: true)
+    else { return nil }
+    let vectors = sample.columns.words(subject.shifted(by: -base), count: count) { computed(subject) }
+    var context = makeContext()
+    return SampleRows(first: count) { row in
+      arena.reset()
+      values[0] = vectors[row].value(in: arena)
+      return (try? test.holds(values.frame, &context)) == true
+    }
+  }
+
+  /// For each row; null where it fails, or is much longer than a row of a sample.
+  private func computed(_ expression: TypedExpression) -> [Datum] {
+    let program = try? CompiledExpression(expression)
+    let decoder = RowDecoder(table.layout, columns: expression.columnsUsed.map { $0 - base }.sorted())
+    var context = makeContext()
+    return sample.rows.prefix(count).map { row in
+      arena.reset()
+      return Bytes.with(row) { bytes in
+        guard unsafe (try? decoder.decodeUncut(bytes, into: values.base + base)) == true,
+          let value = try? program?.value(values.frame, &context), !value.isNull,
+          value.bytes.count < 2 * AbridgedRow.leastSizeBytes
+        else { return .null }
+        return Datum(value)
       }
     }
   }

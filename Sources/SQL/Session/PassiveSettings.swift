@@ -12,7 +12,7 @@ enum PassiveSettings {
     let count = SettingDefinition.Kind.integer(0...Int64(Int32.max), unit: "")
     let milliseconds = SettingDefinition.Kind.integer(-1...Int64(Int32.max), unit: "ms")
     let plans = [
-      "enable_async_append", "enable_bitmapscan", "enable_gathermerge", "enable_hashagg", "enable_incremental_sort",
+      "enable_async_append", "enable_gathermerge", "enable_hashagg", "enable_incremental_sort",
       "enable_indexonlyscan", "enable_material", "enable_parallel_append",
       "enable_parallel_hash", "enable_partition_pruning", "enable_sort", "enable_tidscan",
     ]

@@ -153,9 +153,12 @@ extension PlannedStatement {
         switch node.kind {
         case .scan(let plan):
           let path = plan.path
-          hasher.combine([plan.scan.base, path.equal.count, path.items.count, plan.filter?.conjuncts.count ?? 0])
+          hasher.combine([plan.scan.base, path.equal.count, plan.filter?.conjuncts.count ?? 0])
           hasher.combine([path.lower == nil, path.upper == nil, path.reverse, path.skips == nil])
-          hasher.combine(path.index?.storage ?? plan.scan.table.storage)
+          // Which of its lists is read first is decided as it runs.
+          hasher.combine(
+            Set(path.listing?.lists.map(\.index.storage) ?? [path.index?.storage ?? plan.scan.table.storage]))
+          hasher.combine(path.listing?.lists.count)
         case .hashJoin: hasher.combine(1)
         case .sort, .topN: hasher.combine(2)
         case .mergeJoin: hasher.combine(3)

@@ -493,6 +493,7 @@ package final class SQLSession {
     }
     planner.mayMemoize = settings.isOn("enable_memoize")
     planner.mayMerge = settings.isOn("enable_mergejoin")
+    planner.mayCombineIndexes = settings.isOn("enable_bitmapscan")
     planner.mayReadWhole = settings.isOn("enable_seqscan")
     planner.workMemoryBytes = workMemoryBytes
     planner.takesNeighbours = transaction?.isolation != .serializable

@@ -93,6 +93,7 @@ struct Settings: Sendable {
       make("pg_trgm.word_similarity_threshold", .real, "0.6", "Sets the threshold used by the <% operator."),
       make(
         "pg_trgm.strict_word_similarity_threshold", .real, "0.5", "Sets the threshold used by the <<% operator."),
+      make("enable_bitmapscan", .boolean, "on", "Enables the planner's use of several indexes for one scan."),
       make("enable_hashjoin", .boolean, "on", "Enables the planner's use of hash join plans."),
       make("enable_indexscan", .boolean, "on", "Enables the planner's use of index-scan plans."),
       make(

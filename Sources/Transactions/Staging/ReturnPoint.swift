@@ -1,3 +1,5 @@
+internal import Platform
+
 // Savepoints, views, cursors and statements that may be run again want what was written up to an operation, so that is staged at
 // a version of its own. A driver may set a savepoint before each statement and release none: the entries are dealt out to all
 // points in one pass.
@@ -52,17 +54,5 @@ extension Transaction {
     guard let claim else { return places }
     for place in unsafe 0..<claim.taken.count { unsafe places[Int(claim.taken[place])] = place }
     return places
-  }
-}
-
-extension Array {
-  /// The first place that satisfies a condition which all behind it satisfy, too.
-  func startOfRest(where holds: (Element) -> Bool) -> Int? {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if holds(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low < count ? low : nil
   }
 }

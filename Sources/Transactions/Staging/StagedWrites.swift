@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 internal import Storage
 
 // Transactions that write more than their memory holds.

@@ -4,8 +4,8 @@ package import Syntax
 // GIN indexes: what a value is made of, so that rows can be found by their parts.
 //
 // A column's value gives any number of items, and a condition says which items a row must have: all of some, any of some, or
-// a range of them. An index may answer with rows that the condition does not hold for, never without one that it does: the
-// condition is tested on each row. Items are bytes that end by themselves, since in an index's key the row's key follows.
+// a range of them. An index may answer with rows that the condition does not hold for, never without one that it does: unless
+// the need is exact, the condition is tested on each row. Items are bytes that end by themselves, since in an index's key the row's key follows.
 //
 //   tsvector        a lexeme, 00
 //   arrays          01 · an element as a key (KeyCodec), of those that are not null; 02 for an array without elements
@@ -116,6 +116,19 @@ package enum ItemNeed: Sendable {
   case shapes(ShapeSearch)
   indirect case all([ItemNeed])
   indirect case any([ItemNeed])
+  /// The first, and none of the others. None of them is `anything`.
+  indirect case without(ItemNeed, [ItemNeed])
+
+  /// Whether it is made of nothing but single items, all of which satisfy a test.
+  package func isOfItems(where holds: ([UInt8]) -> Bool = { _ in true }) -> Bool {
+    switch self {
+    case .nothing: true
+    case .item(let item): holds(item)
+    case .all(let parts), .any(let parts): parts.allSatisfy { $0.isOfItems(where: holds) }
+    case .without(let kept, let others): ([kept] + others).allSatisfy { $0.isOfItems(where: holds) }
+    case .anything, .range, .ranges, .some, .shapes: false
+    }
+  }
 
   static func all(of parts: [ItemNeed]) -> ItemNeed {
     var kept: [ItemNeed] = []
@@ -146,12 +159,13 @@ package enum ItemNeed: Sendable {
 
 extension ItemClass {
   private static let longest = 256
+  private static let hashed: UInt8 = 8
 
   /// Closes an item that began at the buffer's start: one that is long becomes a hash.
   private static func bounded(_ buffer: borrowing ByteBuffer) -> [UInt8] {
     guard buffer.count > longest else { return buffer.array }
     var short = ByteBuffer(capacity: 24)
-    short.append(8 as UInt8)
+    short.append(hashed)
     short.append(big: UInt32(truncatingIfNeeded: buffer.count))
     short.append(big: StableHash.bytes(buffer.bytes, seed: 1))
     short.append(big: StableHash.bytes(buffer.bytes, seed: 2))
@@ -288,15 +302,37 @@ extension ItemClass {
 
   // MARK: Conditions
 
-  /// What a row must have for `column symbol query`.
+  /// Whether items can tell all of `column symbol query`, for the usual queries of a type.
+  package func mayBeExact(_ column: TypeID, _ symbol: String, _ query: TypeID) -> Bool {
+    /// Their keys are equal exactly where they are.
+    func isPlain(_ one: TypeID?, _ other: TypeID?) -> Bool {
+      one == other && [.bool, .int2, .int4, .int8, .text, .varchar, .uuid, .date].contains(one)
+    }
+    switch (self, symbol) {
+    case (.lexemes, _), (.pairs, _): return true
+    case (.elements, "= ANY"): return isPlain(SQLType(column).element, query)
+    case (.elements, "@>"), (.elements, "&&"): return isPlain(SQLType(column).element, SQLType(query).element)
+    case (.values, _): return isPlain(column, query)
+    default: return false
+    }
+  }
+
+  /// What a row must have for `column symbol query`, and whether that is enough.
   ///
   /// - Parameter setting: the session's value of a setting.
   package func need(
     _ column: TypeID, _ symbol: String, _ query: Value, _ type: TypeID, setting: (String) -> String?
+  ) throws(SQLError) -> (need: ItemNeed, isExact: Bool) {
+    if query.isNull { return (.nothing, true) }
+    if self == .lexemes { return WordItems.need(of: try SearchQuery(query)) }
+    let need = try items(column, symbol, query, type, setting)
+    return (need, mayBeExact(column, symbol, type) && need.isOfItems { $0.first != Self.hashed })
+  }
+
+  private func items(
+    _ column: TypeID, _ symbol: String, _ query: Value, _ type: TypeID, _ setting: (String) -> String?
   ) throws(SQLError) -> ItemNeed {
-    if query.isNull { return .nothing }
     switch (self, symbol) {
-    case (.lexemes, _): return try ItemClass.need(of: try SearchQuery(query))
     case (.elements, "= ANY"): return .item(ItemClass.element(query, type))
     case (.elements, _): return try elements(symbol, try ArrayView(query.bytes))
     case (.spans, _): return try SpanItems.need(symbol, query, type)
@@ -344,31 +380,5 @@ extension ItemClass {
     case "=": return values.isEmpty ? .item(ItemClass.noElements) : .all(of: items)
     default: return items.count < values.count ? .nothing : .all(of: items)
     }
-  }
-
-  private static func need(of query: SearchQuery) throws(SQLError) -> ItemNeed {
-    if query.isEmpty { return .nothing }
-    /// Needs with their depth: a tree that is too deep to go away without a stack is not built.
-    var stack: [(need: ItemNeed, depth: Int)] = []
-    for node in try query.withoutNegations().nodes.reversed() {
-      guard node.isBinary else {
-        stack.append((word(node), 0))
-        continue
-      }
-      let right = stack.removeLast()
-      let left = stack.removeLast()
-      let isAny = node.kind == .or
-      let depth = max(left.depth, right.depth) + 1
-      let need = isAny ? ItemNeed.any(of: [left.need, right.need]) : .all(of: [left.need, right.need])
-      stack.append(depth > 1000 ? (.anything, 0) : (need, depth))
-    }
-    return stack.last?.need ?? .anything
-  }
-
-  private static func word(_ node: SearchQuery.Node) -> ItemNeed {
-    let text = node.text.array
-    guard node.isPrefix else { return .item(text + [0]) }
-    // No lexeme has the byte FF.
-    return .range(text, text + [0xff])
   }
 }

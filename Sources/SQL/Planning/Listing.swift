@@ -1,0 +1,68 @@
+internal import Values
+
+/// How a scan finds its rows by lists (Execution/Lists/RowList.swift). All conditions stay in its filter, for rows that are in doubt.
+final class Listing: Sendable {
+  /// Each has a bit of `Doubts`.
+  static let mostLists = Doubts.bitWidth
+
+  /// A row must be in all. The one that is expected to be shortest is first.
+  let lists: [IndexList]
+  /// One interval of the primary key, outside of which no list need be read.
+  let within: AccessPath?
+  /// Whether nothing but its key is needed of a row that the lists have proven.
+  let sparesFetch: Bool
+
+  init(_ lists: [IndexList], within: AccessPath?, sparesFetch: Bool) {
+    (self.lists, self.within, self.sparesFetch) = (lists, within, sparesFetch)
+  }
+
+  /// Whether rows come as their entries are found, and not in the table's order.
+  var isStreamed: Bool { lists.count == 1 && lists[0].item?.hasIntervals == true }
+}
+
+/// The rows that one index has for some conditions.
+struct IndexList: Sendable {
+  enum Search {
+    case items(ItemCondition)
+    case keys(AccessPath)
+  }
+  /// What a row takes while a list is sorted.
+  static let gatheredSizeBytes = 128
+
+  var index: IndexDescriptor
+  var search: Search
+  /// Those that it proves: of items only where their need is exact.
+  var conditions: [TypedExpression]
+  /// Whether its entries are in the table's order, and whether it proves anything; of items these are expectations.
+  var isOrdered: Bool
+  var isExact = true
+  /// Of the table's rows, and whether that is more than a guess.
+  var share: Double
+  var isKnown = true
+  /// Of its conditions, for one row.
+  var testCost = 0.0
+  var seeks = 1.0
+
+  var item: ItemCondition? { if case .items(let item) = search { item } else { nil } }
+  var isCostly: Bool { testCost > 2 * Planner.Cost.fetch }
+  /// The conditions that its bounds come from.
+  var sought: [TypedExpression] { if case .keys(let path) = search { path.conditions } else { conditions } }
+}
+
+extension AccessPath {
+  /// The part of the table that its lists are searched in, in the same direction.
+  var withoutLists: AccessPath {
+    var path = listing?.within ?? AccessPath()
+    path.reverse = reverse
+    return path
+  }
+}
+
+extension TableScan {
+  /// Whether the rows' keys are enough to give these columns. Rows that may be locked or changed are fetched.
+  func isInKey(_ places: [Int]) -> Bool {
+    let keys = table.searchablePrimary?.keys ?? []
+    return keySlot == nil
+      && places.allSatisfy { place in keys.contains { $0.column == place + 1 && $0.keyColumn.isDecodable } }
+  }
+}
