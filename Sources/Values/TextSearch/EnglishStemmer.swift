@@ -8,13 +8,27 @@
 // Letters are bytes. One that is not ASCII is a consonant, written 0x80 meanwhile: no step changes it.
 
 struct EnglishStemmer {
-  private typealias Rule = (suffix: [UInt8], replacement: [UInt8])
-  private static func rules(_ text: String) -> [Rule] {
+  /// Up to eight letters as a number, the last one lowest: a word ends with them where its own number does.
+  private struct Suffix: Equatable {
+    let letters: UInt64
+    let count: Int
+
+    init(of word: Bytes) {
+      (letters, count) = (word.reduce(0) { $0 << 8 | UInt64($1) }, min(word.count, 8))
+    }
+    init(_ text: StaticString) { self.init(of: text.bytes) }
+
+    func ends(with other: Suffix) -> Bool { (letters ^ other.letters) &<< (64 &- 8 &* other.count) == 0 }
+  }
+  private typealias Rule = (suffix: Suffix, replacement: [UInt8])
+
+  private static func pairs(_ text: String) -> [(word: [UInt8], meaning: [UInt8])] {
     text.split(separator: " ").map { pair in
       let parts = pair.split(separator: ">", omittingEmptySubsequences: false)
       return ([UInt8](parts[0].utf8), parts.count > 1 ? [UInt8](parts[1].utf8) : [])
     }
   }
+  private static func rules(_ text: String) -> [Rule] { pairs(text).map { (Bytes.with($0, Suffix.init(of:)), $1) } }
 
   /// Longer suffixes first: a rule is found by its suffix alone.
   private static let second = rules(
@@ -25,15 +39,15 @@ struct EnglishStemmer {
   private static let third = rules(
     "ational>ate tional>tion alize>al icate>ic iciti>ic ative> ical>ic ness> ful>")
   private static let fourth = rules("ement ance ence able ible ment ant ent ism ate iti ous ive ize ion al er ic")
-  private static let whole = Dictionary(
-    uniqueKeysWithValues: rules(
+  private static let whole = Vocabulary(
+    pairs(
       """
       skis>ski skies>sky dying>die lying>lie tying>tie idly>idl gently>gentl ugly>ugli early>earli only>onli singly>singl \
       sky>sky news>news howe>howe atlas>atlas cosmos>cosmos bias>bias andes>andes
       """
-    ).map { ($0.suffix, $0.replacement) })
-  private static let finished = Set(
-    "inning outing canning herring earring proceed exceed succeed".split(separator: " ").map { [UInt8]($0.utf8) })
+    ))
+  private static let finished = Vocabulary(
+    "inning outing canning herring earring proceed exceed succeed")
 
   private var word: [UInt8]
   private var first = 0
@@ -62,7 +76,10 @@ struct EnglishStemmer {
     guard letters.count > 2 else { return letters }
     var stemmer = EnglishStemmer(letters)
     stemmer.run()
-    return stemmer.word.map { $0 == UInt8(ascii: "Y") ? UInt8(ascii: "y") : $0 }
+    for index in stemmer.word.indices where stemmer.word[index] == UInt8(ascii: "Y") {
+      stemmer.word[index] = UInt8(ascii: "y")
+    }
+    return stemmer.word
   }
 
   private init(_ letters: [UInt8]) {
@@ -71,10 +88,10 @@ struct EnglishStemmer {
     for index in word.indices where word[index] == UInt8(ascii: "y") {
       if index == 0 || isVowel(index - 1) { word[index] = UInt8(ascii: "Y") }
     }
-    first = EnglishStemmer.beginnings.first { word.starts(with: $0) }?.count ?? regionStart(0)
+    first = EnglishStemmer.beginnings.first { word.starts(with: $0.bytes) }?.utf8CodeUnitCount ?? regionStart(0)
     second = regionStart(first)
   }
-  private static let beginnings = ["gener", "commun", "arsen"].map { [UInt8]($0.utf8) }
+  private static let beginnings: [StaticString] = ["gener", "commun", "arsen"]
 
   private func isVowel(_ index: Int) -> Bool {
     switch word[index] {
@@ -92,12 +109,10 @@ struct EnglishStemmer {
     return min(index + 1, word.count)
   }
 
-  private func ends(_ suffix: [UInt8]) -> Bool {
-    word.count >= suffix.count && word[(word.count - suffix.count)...].elementsEqual(suffix)
-  }
+  @inline(__always)
   private func ends(_ suffix: StaticString) -> Bool {
-    let count = suffix.utf8CodeUnitCount
-    return word.count >= count && word[(word.count - count)...].elementsEqual(suffix.description.utf8)
+    let (suffix, start) = (suffix.bytes, word.count - suffix.utf8CodeUnitCount)
+    return start >= 0 && (0..<suffix.count).allSatisfy { word[start + $0] == suffix[$0] }
   }
   private func hasVowel(before end: Int) -> Bool { (0..<max(end, 0)).contains(where: isVowel) }
 
@@ -131,17 +146,19 @@ struct EnglishStemmer {
     }
     removeFinal()
   }
-  private static let ogi = [UInt8]("ogi".utf8)
-  private static let ative = [UInt8]("ative".utf8)
-  private static let ion = [UInt8]("ion".utf8)
+  private static let ogi = Suffix("ogi")
+  private static let ative = Suffix("ative")
+  private static let ion = Suffix("ion")
 
   private func isAny(of letters: StaticString, _ index: Int) -> Bool {
-    index >= 0 && letters.description.utf8.contains(word[index])
+    index >= 0 && letters.bytes.contains(word[index])
   }
 
   /// Applies the rule whose suffix the word has, if `holds` for the suffix and the length of what is before it.
-  private mutating func apply(_ rules: [Rule], _ holds: (EnglishStemmer, [UInt8], Int) -> Bool) {
-    guard let rule = rules.first(where: { ends($0.suffix) }) else { return }
+  private mutating func apply(_ rules: [Rule], _ holds: (EnglishStemmer, Suffix, Int) -> Bool) {
+    let end = Bytes.with(word) { Suffix(of: $0) }
+    guard let place = rules.indices.first(where: { end.ends(with: rules[$0].suffix) }) else { return }
+    let rule = rules[place]
     let rest = word.count - rule.suffix.count
     if holds(self, rule.suffix, rest) { word.replaceSubrange(rest..., with: rule.replacement) }
   }
@@ -196,4 +213,9 @@ struct EnglishStemmer {
       if endsShort { word.append(UInt8(ascii: "e")) }
     }
   }
+}
+
+extension StaticString {
+  /// Of a literal of a text, which lasts.
+  fileprivate var bytes: Bytes { unsafe Bytes(start: utf8Start, count: utf8CodeUnitCount) }
 }

@@ -8,7 +8,7 @@ struct FrenchStemmer {
     case present(String), participle
   }
 
-  private static let vowels = Set("aeiouyâàëéêèïîôûù".unicodeScalars)
+  private static let vowels = LetterSet("aeiouyâàëéêèïîôûù")
   private static let standard = Endings<Suffix>([
     "ance iqUe isme able iste eux ances iqUes ismes ables istes": .plain,
     "atrice ateur ation atrices ateurs ations": .action, "logie logies": .replaced("log"),
@@ -31,7 +31,7 @@ struct FrenchStemmer {
   ])
   private enum Rest { case ion, i, e }
   private static let rests = Endings<Rest>(["ion": .ion, "ier ière Ier Ière": .i, "e": .e])
-  private static let keepingS = Set("aiouès".unicodeScalars)
+  private static let keepingS = LetterSet("aiouès")
   private static let beginnings = ["par", "col", "tap"].map { Letters($0.unicodeScalars) }
 
   private var word: Letters

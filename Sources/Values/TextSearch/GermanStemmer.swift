@@ -7,13 +7,13 @@ struct GermanStemmer {
   private enum Degree { case plain, st }
   private enum Suffix { case noun, adjective, quality, keit }
 
-  private static let vowels = Set("aeiouyäöü".unicodeScalars)
+  private static let vowels = LetterSet("aeiouyäöü")
   private static let endings = Endings<Ending>(["em ern er": .plain, "e en es": .withS, "s": .s])
   private static let degrees = Endings<Degree>(["en er est": .plain, "st": .st])
   private static let suffixes = Endings<Suffix>([
     "end ung": .noun, "ig ik isch": .adjective, "lich heit": .quality, "keit": .keit,
   ])
-  private static let beforeS = Set("bdfghklmnrt".unicodeScalars)
+  private static let beforeS = LetterSet("bdfghklmnrt")
 
   private var word: Letters
   private let first: Int
@@ -25,14 +25,22 @@ struct GermanStemmer {
     stemmer.removeEnding()
     stemmer.removeDegree()
     stemmer.removeSuffix()
-    let plain: [Unicode.Scalar: Unicode.Scalar] = ["U": "u", "Y": "y", "ä": "a", "ö": "o", "ü": "u"]
     var text = String.UnicodeScalarView()
-    text.append(contentsOf: stemmer.word.map { plain[$0] ?? $0 })
+    for letter in stemmer.word {
+      switch letter {
+      case "U", "ü": text.append("u")
+      case "Y": text.append("y")
+      case "ä": text.append("a")
+      case "ö": text.append("o")
+      default: text.append(letter)
+      }
+    }
     return String(text)
   }
 
   private init(_ text: String) {
-    var letters = text.unicodeScalars.flatMap { $0 == "ß" ? ["s", "s"] : [$0] }
+    var letters = Letters(text.unicodeScalars)
+    if letters.contains("ß") { letters = letters.flatMap { $0 == "ß" ? ["s", "s"] : [$0] } }
     for index in letters.indices.dropFirst().dropLast()
     where GermanStemmer.vowels.contains(letters[index - 1]) && GermanStemmer.vowels.contains(letters[index + 1]) {
       if letters[index] == "u" { letters[index] = "U" }

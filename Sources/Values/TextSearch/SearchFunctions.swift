@@ -391,7 +391,7 @@ enum SearchFunctions {
       guard !lexemes.lexemes.isEmpty else { return nodes.append(SearchQuery.Node(kind: .stop)) }
       var position = 0
       for lexeme in lexemes.lexemes {
-        let next = lexeme.places[0].number
+        let next = lexeme.place.number
         // Words in between that say nothing keep their places.
         while position > 0, position + 1 < next {
           nodes.append(SearchQuery.Node(kind: .stop))

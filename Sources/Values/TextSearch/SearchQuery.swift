@@ -39,6 +39,8 @@ package struct SearchQuery {
     var distance = 0
     /// The left operand's place in the list; the right one, or the only one, is the next node.
     var left = 0
+    /// Where the tree that begins here ends.
+    var end = 0
 
     var isWord: Bool { kind == .word }
     var isBinary: Bool { kind == .and || kind == .or || kind == .phrase }
@@ -52,27 +54,18 @@ package struct SearchQuery {
   package var count: Int { nodes.count }
 
   /// - Throws: `damaged` for nodes that are not one tree.
-  init(_ nodes: [Node]) throws(SQLError) {
-    self.nodes = nodes
-    // Where the tree that begins at each node ends.
-    var ends = [Int](repeating: 0, count: nodes.count)
+  init(_ list: consuming [Node]) throws(SQLError) {
+    nodes = list
     for index in nodes.indices.reversed() {
-      let node = nodes[index]
-      if node.isWord || node.kind == .stop {
-        ends[index] = index + 1
-        continue
+      var end = index + 1
+      for _ in 0..<(nodes[index].isBinary ? 2 : nodes[index].kind == .not ? 1 : 0) {
+        guard end < nodes.count else { throw SearchQuery.damaged() }
+        if nodes[index].isBinary { nodes[index].left = end }
+        end = nodes[end].end
       }
-      guard index + 1 < nodes.count else { throw SearchQuery.damaged() }
-      let right = ends[index + 1]
-      guard node.isBinary else {
-        ends[index] = right
-        continue
-      }
-      guard right < nodes.count else { throw SearchQuery.damaged() }
-      self.nodes[index].left = right
-      ends[index] = ends[right]
+      nodes[index].end = end
     }
-    guard nodes.isEmpty || ends[0] == nodes.count else { throw SearchQuery.damaged() }
+    guard nodes.isEmpty || nodes[0].end == nodes.count else { throw SearchQuery.damaged() }
   }
 
   static func damaged() -> SQLError { SQLError(.invalidBinary, "malformed tsquery: its operators lack operands") }
@@ -102,7 +95,7 @@ extension SearchQuery {
     nodes.reserveCapacity(count)
     for _ in 0..<count { nodes.append(try SearchQuery.node(&reader)) }
     try reader.end(.tsquery)
-    try self.init(nodes)
+    try self.init(consume nodes)
   }
 
   private static func node(_ reader: inout SearchReader) throws(SQLError) -> Node {

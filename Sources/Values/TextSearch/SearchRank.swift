@@ -48,8 +48,17 @@ struct SearchRank {
 
   func rank() throws(SQLError) -> Float {
     guard vector.count > 0, let top = query.nodes.first else { return 0 }
-    var words = query.words.sorted { $0.text.compare($1.text) < 0 }
-    words = words.enumerated().filter { $0 == 0 || !words[$0 - 1].text.equals($1.text) }.map(\.element)
+    var words = query.nodes
+    if words.count > 1 {
+      words.removeAll { !$0.isWord }
+      words.sort { $0.text.compare($1.text) < 0 }
+      var count = 0
+      for place in words.indices where count == 0 || !words[count - 1].text.equals(words[place].text) {
+        words[count] = words[place]
+        count += 1
+      }
+      words.removeLast(words.count - count)
+    }
     let isTogether = (top.kind == .and || top.kind == .phrase) && words.count > 1
     var result = isTogether ? try nearness(words) : frequency(words)
     if result < 0 { result = 1e-20 }
@@ -67,10 +76,10 @@ struct SearchRank {
     for word in words {
       for lexeme in source.range(word) {
         let places = vector.places(lexeme)
-        let found = places.isEmpty ? [weights[0]] : places.map { weights[$0.weight] }
         var sum: Float = 0
         var heaviest: (weight: Float, index: Int) = (-1, 0)
-        for (index, weight) in found.enumerated() {
+        for index in 0..<max(places.count, 1) {
+          let weight = weights[places.isEmpty ? 0 : places[index].weight]
           sum += weight / Float((index + 1) * (index + 1))
           if weight > heaviest.weight { heaviest = (weight, index) }
         }
@@ -85,24 +94,27 @@ struct SearchRank {
   /// Every two places of different words, the more the nearer they are.
   private func nearness(_ words: [SearchQuery.Node]) throws(SQLError) -> Float {
     /// A word without places stands at the end, and is as far as can be from others there.
-    typealias Found = (places: [SearchPlace], isSomewhere: Bool)
-    var earlier: [Found] = []
+    func place(_ index: Int, of places: SearchPlaces) -> SearchPlace {
+      places.isEmpty ? SearchPlace(SearchPlace.last) : places[index]
+    }
+    var earlier: [SearchPlaces] = []
+    earlier.reserveCapacity(words.count)
     var result: Float = -1
     var meter = StopMeter()
     for word in words {
-      var last: Found?
+      var last: SearchPlaces?
       for lexeme in source.range(word) {
-        let places = Array(vector.places(lexeme))
-        let found: Found = places.isEmpty ? ([SearchPlace(SearchPlace.last)], true) : (places, false)
+        let found = vector.places(lexeme)
         last = found
         for other in earlier {
-          try meter.spend(found.places.count * other.places.count)
-          for place in found.places {
-            for otherPlace in other.places {
-              var distance = abs(place.number - otherPlace.number)
-              guard distance > 0 || found.isSomewhere || other.isSomewhere else { continue }
+          try meter.spend(1 + found.count * other.count)
+          for index in 0..<max(found.count, 1) {
+            for otherIndex in 0..<max(other.count, 1) {
+              let (own, others) = (place(index, of: found), place(otherIndex, of: other))
+              var distance = abs(own.number - others.number)
+              guard distance > 0 || found.isEmpty || other.isEmpty else { continue }
               if distance == 0 { distance = SearchQuery.longestDistance }
-              let weight = weights[place.weight] * weights[otherPlace.weight] * SearchRank.nearness(distance)
+              let weight = weights[own.weight] * weights[others.weight] * SearchRank.nearness(distance)
               let current = Float(Double(weight).squareRoot())
               result = result < 0 ? current : Float(1 - (1 - Double(result)) * (1 - Double(current)))
             }

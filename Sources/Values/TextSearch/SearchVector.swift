@@ -159,9 +159,7 @@ extension SearchVector {
   }
 
   /// The vector of lexemes in any order, some of them more than once; of equal places the heaviest stays.
-  static func join(
-    _ lexemes: [SearchLexeme], places most: Int = mostPlaces, _ arena: Arena
-  ) throws(SQLError) -> Value {
+  static func join(_ lexemes: [SearchLexeme], _ arena: Arena) throws(SQLError) -> Value {
     var sorted = lexemes
     try sorted.sortUnlessStopped { $0.text.compare($1.text) < 0 }
     var result: [SearchLexeme] = []
@@ -172,17 +170,17 @@ extension SearchVector {
         result.append(lexeme)
       }
     }
-    for index in result.indices { result[index].places = distinct(result[index].places, most) }
+    for index in result.indices { result[index].places = distinct(result[index].places) }
     return try make(result, arena)
   }
 
-  private static func distinct(_ places: [SearchPlace], _ most: Int) -> [SearchPlace] {
+  private static func distinct(_ places: [SearchPlace]) -> [SearchPlace] {
     guard places.count > 1 else { return places }
     var result: [SearchPlace] = []
     for place in places.sorted() {
       if let last = result.last, last.number == place.number {
         result[result.count - 1] = place
-      } else if result.count < most, result.last?.number != SearchPlace.last {
+      } else if result.count < mostPlaces, result.last?.number != SearchPlace.last {
         result.append(place)
       }
     }

@@ -4,26 +4,42 @@
 
 typealias Letters = [Unicode.Scalar]
 
+/// Letters of Latin-1.
+struct LetterSet: Sendable {
+  private var bits = SIMD4<UInt64>.zero
+
+  init(_ letters: String) {
+    for letter in letters.unicodeScalars { bits[Int(letter.value >> 6)] |= 1 &<< UInt64(letter.value) }
+  }
+
+  func contains(_ letter: Unicode.Scalar) -> Bool {
+    letter.value < 256 && bits[Int(letter.value >> 6)] &>> UInt64(letter.value) & 1 == 1
+  }
+}
+
 /// Suffixes of one step, and what each stands for.
 struct Endings<Meaning: Sendable>: Sendable {
-  private var meanings: [Letters: Meaning] = [:]
-  private var longest = 0
+  /// By the lowest bits of their last letters, the longest first.
+  private var endings = [[(letters: Letters, meaning: Meaning)]](repeating: [], count: 32)
 
   /// - Parameter groups: suffixes with blanks between them, and what they stand for.
   init(_ groups: KeyValuePairs<String, Meaning>) {
     for (suffixes, meaning) in groups {
       for suffix in suffixes.split(separator: " ") {
         let letters = Letters(suffix.unicodeScalars)
-        meanings[letters] = meaning
-        longest = max(longest, letters.count)
+        let slot = Self.slot(letters)
+        endings[slot].insert((letters, meaning), at: endings[slot].count { $0.letters.count > letters.count })
       }
     }
   }
 
+  private static func slot(_ word: Letters) -> Int { Int((word.last?.value ?? 0) & 31) }
+
   /// The longest suffix of `word` that does not begin before `start`: where it begins, and what it stands for.
   func find(in word: Letters, from start: Int = 0) -> (start: Int, meaning: Meaning)? {
-    for start in max(start, word.count - longest)..<max(start, word.count) {
-      if let meaning = meanings[Letters(word[start...])] { return (start, meaning) }
+    for (letters, meaning) in endings[Self.slot(word)] {
+      let first = word.count - letters.count
+      if first >= start, letters.indices.allSatisfy({ word[first + $0] == letters[$0] }) { return (first, meaning) }
     }
     return nil
   }
@@ -31,13 +47,13 @@ struct Endings<Meaning: Sendable>: Sendable {
 
 extension Letters {
   /// The regions R1 and R2, by where they begin.
-  func regions(_ vowels: Set<Unicode.Scalar>) -> (first: Int, second: Int) {
+  func regions(_ vowels: LetterSet) -> (first: Int, second: Int) {
     let first = next(behind: 0, vowels)
     return (first, next(behind: first, vowels))
   }
 
   /// Behind the first consonant that follows a vowel.
-  private func next(behind start: Int, _ vowels: Set<Unicode.Scalar>) -> Int {
+  private func next(behind start: Int, _ vowels: LetterSet) -> Int {
     guard let vowel = self[start...].firstIndex(where: vowels.contains),
       let consonant = self[vowel...].firstIndex(where: { !vowels.contains($0) })
     else { return count }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Platform
 package import Syntax
 
@@ -228,7 +229,7 @@ package enum TextDictionary: UInt32, CaseIterable, Sendable {
   }
 
   /// Words that say nothing; nil where words are kept as they are.
-  private var stopWords: Set<[UInt8]>? {
+  private var stopWords: Vocabulary<Void>? {
     switch self {
     case .simple, .unaccent: nil
     case .english: TextDictionary.englishStopWords
@@ -237,9 +238,7 @@ package enum TextDictionary: UInt32, CaseIterable, Sendable {
     }
   }
 
-  private static func words(_ text: String) -> Set<[UInt8]> { Set(text.split(separator: " ").map { [UInt8]($0.utf8) }) }
-
-  private static let englishStopWords = words(
+  private static let englishStopWords = Vocabulary(
     """
     i me my myself we our ours ourselves you your yours yourself yourselves he him his himself she her hers herself it its \
     itself they them their theirs themselves what which who whom this that these those am is are was were be been being have \
@@ -248,7 +247,7 @@ package enum TextDictionary: UInt32, CaseIterable, Sendable {
     when where why how all any both each few more most other some such no nor not only own same so than too very s t can will \
     just don should now
     """)
-  private static let frenchStopWords = words(
+  private static let frenchStopWords = Vocabulary(
     """
     au aux avec ce ces dans de des du elle en et eux il je la le leur lui ma mais me même mes moi mon ne nos notre nous \
     on ou par pas pour qu que qui sa se ses son sur ta te tes toi ton tu un une vos votre vous c d j l à m n s t y été \
@@ -258,7 +257,7 @@ package enum TextDictionary: UInt32, CaseIterable, Sendable {
     ont aurai auras aura aurons aurez auront aurais aurait aurions auriez auraient avais avait avions aviez avaient eut \
     eûmes eûtes eurent aie aies ait ayons ayez aient eusse eusses eût eussions eussiez eussent
     """)
-  private static let germanStopWords = words(
+  private static let germanStopWords = Vocabulary(
     """
     aber alle allem allen aller alles als also am an ander andere anderem anderen anderer anderes anderm andern anderr \
     anders auch auf aus bei bin bis bist da damit dann der den des dem die das daß derselbe derselben denselben \
@@ -279,7 +278,7 @@ package enum TextDictionary: UInt32, CaseIterable, Sendable {
 struct TextLexemes {
   let configuration: TextConfiguration
   private let arena: Arena
-  private(set) var lexemes: [SearchLexeme] = []
+  private(set) var lexemes: [(text: Bytes, place: SearchPlace)] = []
   /// The number of words so far, those that say nothing included.
   private(set) var position = 0
 
@@ -294,7 +293,7 @@ struct TextLexemes {
       guard token.text.count <= SearchVector.longestText, let found = try configuration.find(token) else { continue }
       position += 1
       guard case .lexeme(let lexeme) = found else { continue }
-      lexemes.append(SearchLexeme(text: arena.copy(lexeme), places: [SearchPlace(position)]))
+      lexemes.append((arena.copy(lexeme), SearchPlace(position)))
     }
   }
 
@@ -306,7 +305,22 @@ struct TextLexemes {
   }
 
   func vector() throws(SQLError) -> Value {
-    // A vector made of text has one place fewer for each lexeme than one that is written out.
-    try SearchVector.join(lexemes, places: SearchVector.mostPlaces - 1, arena)
+    // Equal ones stay in the order of their places.
+    var order = lexemes.indices.map { (head: unsafe keyHead(lexemes[$0].text.buffer), index: $0) }
+    try order.sortUnlessStopped {
+      $0.head != $1.head ? $0.head < $1.head : lexemes[$0.index].text.compare(lexemes[$1.index].text) < 0
+    }
+    var joined: [SearchLexeme] = []
+    joined.reserveCapacity(min(order.count, 1024))
+    for (_, index) in order {
+      let ((text, place), last) = (lexemes[index], joined.count - 1)
+      if last < 0 || !joined[last].text.equals(text) {
+        joined.append(SearchLexeme(text: text, places: [place]))
+      } else if joined[last].places.last != place, joined[last].places.count < SearchVector.mostPlaces - 1 {
+        // A vector made of text has one place fewer for each lexeme than one that is written out.
+        joined[last].places.append(place)
+      }
+    }
+    return try SearchVector.make(joined, arena)
   }
 }
