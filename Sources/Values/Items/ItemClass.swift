@@ -158,36 +158,13 @@ package enum ItemNeed: Sendable {
 }
 
 extension ItemClass {
-  private static let longest = 256
-  private static let hashed: UInt8 = 8
-
-  /// Closes an item that began at the buffer's start: one that is long becomes a hash.
-  private static func bounded(_ buffer: borrowing ByteBuffer) -> [UInt8] {
-    guard buffer.count > longest else { return buffer.array }
-    var short = ByteBuffer(capacity: 24)
-    short.append(hashed)
-    short.append(big: UInt32(truncatingIfNeeded: buffer.count))
-    short.append(big: StableHash.bytes(buffer.bytes, seed: 1))
-    short.append(big: StableHash.bytes(buffer.bytes, seed: 2))
-    return short.array
-  }
-
   private static func element(_ value: Value, _ type: TypeID) -> [UInt8] {
-    var buffer = ByteBuffer(capacity: 32)
-    buffer.append(1 as UInt8)
-    KeyCodec.appendValue(value, type, &buffer)
-    return bounded(buffer)
+    ItemList.one { $0.add(element: value, type) }
   }
   private static let noElements: [UInt8] = [2]
 
-  static func text(_ mark: UInt8, _ text: String) -> [UInt8] {
-    var buffer = ByteBuffer(capacity: text.utf8.count + 2)
-    buffer.append(mark)
-    // A document may hold the character 0, which would end the item.
-    for byte in text.utf8 { buffer.append(max(byte, 1)) }
-    buffer.append(0 as UInt8)
-    return bounded(buffer)
-  }
+  /// Of a member or a pair.
+  static func name(_ name: Bytes) -> [UInt8] { ItemList.one { $0.add(1, text: name) } }
 
   /// Shows `body` the key with each item of a value that is not null behind it: each once, and in order.
   ///
@@ -213,7 +190,8 @@ extension ItemClass {
         try body(&key)
       }
     default:
-      for item in try items(of: value, type) {
+      var items = try items(of: value, type)
+      try items.forEach { (item) throws(SQLError) in
         key.truncate(to: start)
         key.append(item)
         try body(&key)
@@ -221,83 +199,27 @@ extension ItemClass {
     }
   }
 
-  /// Those of the classes whose values have few, or must be parsed anyway.
-  private func items(of value: Value, _ type: TypeID) throws(SQLError) -> [[UInt8]] {
-    var items: [[UInt8]] = []
+  /// Those of the classes whose values do not have them in order.
+  private func items(of value: Value, _ type: TypeID) throws(SQLError) -> ItemList {
+    var items = ItemList()
     switch self {
     case .elements:
       let view = try ArrayView(value.bytes)
-      if view.count == 0 { return [ItemClass.noElements] }
-      items = try view.values.filter { !$0.isNull }.map { ItemClass.element($0, view.element) }
-    case .members: try ItemClass.members(try JSONFunctions.parse(value), isElement: true, &items)
-    case .paths: try ItemClass.paths(try JSONFunctions.parse(value), 0, &items)
+      if view.count == 0 { items.add(ItemClass.noElements) }
+      for element in try view.values where !element.isNull { items.add(element: element, view.element) }
+    case .members: try items.add(members: value.bytes, isElement: true, Arena(initialBytes: 256))
+    case .paths: try items.add(paths: value.bytes, below: 0, Arena(initialBytes: 256))
     case .pairs:
-      for pair in try TextPairs(value).list { items += [ItemClass.name(pair.name), ItemClass.item(pair)] }
-    case .spans: items = try SpanItems.items(of: value)
-    case .shapes: return [ShapeItems.item(of: value, type)]
-    case .values: return [ItemClass.element(value, type)]
-    case .scalars, .nested, .lexemes, .trigrams: return []
-    }
-    try items.sortUnlessStopped { $0.lexicographicallyPrecedes($1) }
-    var last: [UInt8]?
-    return items.filter { item in
-      defer { last = item }
-      return item != last
-    }
-  }
-
-  // MARK: Documents
-
-  static func scalar(_ json: JSON, isElement: Bool) throws(SQLError) -> [UInt8] {
-    switch json {
-    case .string(let text): return self.text(isElement ? 1 : 2, text)
-    case .number(let digits):
-      let arena = Arena(initialBytes: 64)
-      var buffer = ByteBuffer(capacity: 32)
-      buffer.append(4 as UInt8)
-      let number = try Bytes.with(digits) { (bytes) throws(SQLError) in try NumericText.parse(bytes, arena) }
-      KeyCodec.appendValue(number, .numeric, &buffer)
-      return bounded(buffer)
-    case .bool(let value): return [value ? 7 : 6]
-    case .null, .array, .object: return [5]
-    }
-  }
-
-  private static func members(_ json: JSON, isElement: Bool, _ items: inout [[UInt8]]) throws(SQLError) {
-    guard !StackGuard.isLow else { throw SQLError(.tooComplex, "the document is nested too deeply") }
-    switch json {
-    case .array(let elements): for element in elements { try members(element, isElement: true, &items) }
-    case .object(let list):
-      for (key, value) in list {
-        items.append(text(1, key))
-        try members(value, isElement: false, &items)
+      for pair in try TextPairs(value).list {
+        items.add(1, text: pair.name)
+        items.add(pair)
       }
-    default: items.append(try scalar(json, isElement: isElement))
+    case .spans: for item in try SpanItems.items(of: value) { items.add(item) }
+    case .shapes: items.add(ShapeItems.item(of: value, type))
+    case .values: items.add(element: value, type)
+    case .scalars, .nested, .lexemes, .trigrams: break
     }
-  }
-
-  /// Arrays are no step of a path: what an array contains may stand anywhere in another.
-  private static func paths(_ json: JSON, _ above: UInt64, _ items: inout [[UInt8]]) throws(SQLError) {
-    guard !StackGuard.isLow else { throw SQLError(.tooComplex, "the document is nested too deeply") }
-    switch json {
-    case .array(let elements): for element in elements { try paths(element, above, &items) }
-    case .object(let list):
-      for (key, value) in list {
-        try paths(value, names(key, below: above), &items)
-      }
-    default: items.append(try item(json, below: above))
-    }
-  }
-
-  /// The hash of the names that lead to a member.
-  static func names(_ name: String, below above: UInt64) -> UInt64 {
-    Bytes.with(name) { StableHash.bytes($0, seed: above &+ 1) }
-  }
-
-  /// Of `jsonb_path_ops`.
-  static func item(_ json: JSON, below names: UInt64) throws(SQLError) -> [UInt8] {
-    let hash = Bytes.with(try scalar(json, isElement: false)) { StableHash.bytes($0, seed: names &+ 2) }
-    return (0..<8).map { UInt8(truncatingIfNeeded: hash >> UInt64(56 - 8 * $0)) }
+    return items
   }
 
   // MARK: Conditions
@@ -325,11 +247,11 @@ extension ItemClass {
   ) throws(SQLError) -> (need: ItemNeed, isExact: Bool) {
     if query.isNull { return (.nothing, true) }
     if self == .lexemes { return WordItems.need(of: try SearchQuery(query)) }
-    let need = try items(column, symbol, query, type, setting)
-    return (need, mayBeExact(column, symbol, type) && need.isOfItems { $0.first != Self.hashed })
+    let need = try leastNeed(column, symbol, query, type, setting)
+    return (need, mayBeExact(column, symbol, type) && need.isOfItems { $0.first != ItemList.hashed })
   }
 
-  private func items(
+  private func leastNeed(
     _ column: TypeID, _ symbol: String, _ query: Value, _ type: TypeID, _ setting: (String) -> String?
   ) throws(SQLError) -> ItemNeed {
     switch (self, symbol) {
@@ -340,8 +262,8 @@ extension ItemClass {
     case (.shapes, _): return ShapeItems.need(near: ShapeItems.bounds(query, type), column: column)
     case (.values, _): return .item(ItemClass.element(query, column))
     case (.nested, _): return try NestedKeys.need(symbol, query, type)
-    case (.pairs, "@>"): return .all(of: try TextPairs(query).list.map { .item(ItemClass.item($0)) })
-    case (.pairs, "?"): return .item(ItemClass.name(query.bytes))
+    case (.pairs, "@>"): return .all(of: try TextPairs(query).list.map { pair in .item(ItemList.one { $0.add(pair) }) })
+    case (_, "?"): return .item(ItemClass.name(query.bytes))
     case (.pairs, _):
       let names = try ArrayView(query.bytes).values.filter { !$0.isNull }.map {
         ItemNeed.item(ItemClass.name($0.bytes))
@@ -349,25 +271,15 @@ extension ItemClass {
       return symbol == "?|" ? .any(of: names) : .all(of: names)
     case (_, "@?"): return try PathItems(parts: self).finding(try JSONPath.of(query).root, from: .root)
     case (_, "@@"): return try PathItems(parts: self).holding(try JSONPath.of(query).root, at: .root)
-    case (_, "?"): return .item(ItemClass.text(1, query.string))
     case (_, "?|"), (_, "?&"):
-      let keys = try JSONFunctions.keys(query).compactMap { $0 }.map { ItemNeed.item(ItemClass.text(1, $0)) }
+      let keys = try JSONFunctions.keys(query).compactMap { $0 }.map { ItemNeed.item(Bytes.with($0, ItemClass.name)) }
       return symbol == "?|" ? .any(of: keys) : .all(of: keys)
-    default: return .all(of: try items(of: query, type).map { .item($0) })
+    default:
+      var items = try items(of: query, type)
+      var needs: [ItemNeed] = []
+      try items.forEach { needs.append(.item($0.array)) }
+      return .all(of: needs)
     }
-  }
-
-  private static func name(_ name: Bytes) -> [UInt8] { text(1, name.string) }
-
-  private static func item(_ pair: TextPairs.Pair) -> [UInt8] {
-    guard let value = pair.value else { return text(3, pair.name.string) }
-    var buffer = ByteBuffer(capacity: pair.name.count + value.count + 3)
-    buffer.append(2 as UInt8)
-    for part in [pair.name, value] {
-      buffer.append(part)
-      buffer.append(0 as UInt8)
-    }
-    return bounded(buffer)
   }
 
   private func elements(_ symbol: String, _ query: ArrayView) throws(SQLError) -> ItemNeed {

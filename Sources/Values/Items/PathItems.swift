@@ -24,7 +24,7 @@ struct PathItems {
       return need
     }
     if case .nowhere = place { return need }
-    return .item(ItemClass.text(1, name))
+    return .item(Bytes.with(name, ItemClass.name))
   }
 
   /// For `predicate` to be true.
@@ -36,19 +36,21 @@ struct PathItems {
     case .exists(let inner): return try finding(inner, from: current)
     case .compare(.equal, let subject, .literal(let text)), .compare(.equal, .literal(let text), let subject):
       let (need, place) = try follow(subject, from: current)
-      let value = try Bytes.with(text) { (text) throws(SQLError) in try JSONFunctions.parse(Value(text)) }
-      return .all(of: [need, try having(value, at: place)])
+      return .all(of: [need, try Bytes.with(text) { (text) throws(SQLError) in try having(text, at: place) }])
     default: return .anything
     }
   }
 
-  private func having(_ value: JSON, at place: Place) throws(SQLError) -> ItemNeed {
+  private func having(_ scalar: Bytes, at place: Place) throws(SQLError) -> ItemNeed {
+    let arena = Arena(initialBytes: 64)
     switch (parts, place) {
-    case (.paths, .below(let names)): return .item(try ItemClass.item(value, below: names))
+    case (.paths, .below(let names)):
+      return .item(try ItemList.one { (list) throws(SQLError) in try list.add(paths: scalar, below: names, arena) })
     case (.members, .below), (.members, .somewhere):
-      let (member, element) = (
-        try ItemClass.scalar(value, isElement: false), try ItemClass.scalar(value, isElement: true)
-      )
+      func item(isElement: Bool) throws(SQLError) -> [UInt8] {
+        try ItemList.one { (list) throws(SQLError) in try list.add(members: scalar, isElement: isElement, arena) }
+      }
+      let (member, element) = (try item(isElement: false), try item(isElement: true))
       return member == element ? .item(member) : .any(of: [.item(member), .item(element)])
     default: return .anything
     }
@@ -66,7 +68,8 @@ struct PathItems {
       switch (step, place) {
       case (.filter(let predicate), _): return (.all(of: [need, try holding(predicate, at: place)]), place)
       case (.method, _), (.datetime, _), (_, .nowhere): return (need, .nowhere)
-      case (.member(let name), .below(let names)): return (need, .below(ItemClass.names(name, below: names)))
+      case (.member(let name), .below(let names)):
+        return (need, .below(Bytes.with(name) { ItemList.names($0, below: names) }))
       case (.anyElement, _), (.elements, _): return (need, place)
       default: return (need, .somewhere)
       }
