@@ -72,6 +72,8 @@ package struct WriteBatchBuilder: Sendable {
   /// The bytes that `encode(into:)` will append, at most.
   package var estimatedSizeBytes: Int { metadata.count + operations.count + 24 }
 
+  package mutating func reserve(sizeBytes: Int) { operations.bytes.reserveCapacity(sizeBytes) }
+
   /// Forgets everything and keeps the memory.
   package mutating func removeAll() {
     metadata.removeAll()
@@ -149,10 +151,23 @@ package struct WriteBatchBuilder: Sendable {
 
   /// Appends the finished batch to `output`.
   package func encode(into output: inout ByteWriter) {
+    encodeHead(into: &output)
+    output.append(operations.bytes)
+  }
+
+  /// Writes it where there are `estimatedSizeBytes`, and returns its length.
+  package func encode(at room: UnsafeMutableRawBufferPointer) -> Int {
+    var head = ByteWriter()
+    encodeHead(into: &head)
+    unsafe room.copyBytes(from: head.bytes)
+    unsafe UnsafeMutableRawBufferPointer(rebasing: room[head.count...]).copyBytes(from: operations.bytes)
+    return head.count + operations.count
+  }
+
+  private func encodeHead(into output: inout ByteWriter) {
     output.append(takesStaged ? WriteBatch.stagedFormat : WriteBatch.format)
     output.append(lengthPrefixed: metadata.bytes)
     output.append(varint: UInt64(count))
-    output.append(operations.bytes)
   }
 }
 

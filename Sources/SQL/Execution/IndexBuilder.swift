@@ -70,7 +70,7 @@ final class IndexBuilder {
 
   @inline(__always)
   private func add(_ key: Bytes, _ value: Bytes, deciding: Int, isUnique: Bool) {
-    if isOrdered, let last = entries.last { isOrdered = unsafe Bytes(put(last).key).compare(key) <= 0 }
+    if isOrdered, let last = entries.last { isOrdered = unsafe Bytes(packed(last).key).compare(key) <= 0 }
     let offset = bytes.count
     entries.append(Entry(offset: offset, decidingCount: deciding))
     unsafe bytes.append(little: PackedPut.head(keyCount: key.count, valueCount: value.count, isUnique: isUnique))
@@ -79,7 +79,7 @@ final class IndexBuilder {
     (longestKeyCount, longestCount) = (max(longestKeyCount, key.count), max(longestCount, bytes.count - offset))
   }
 
-  private func put(_ entry: Entry) -> PackedPut { unsafe PackedPut(at: bytes.bytes.start + entry.offset) }
+  private func packed(_ entry: Entry) -> PackedPut { unsafe PackedPut(at: bytes.bytes.start + entry.offset) }
 
   private func forget() {
     entries.removeAll(keepingCapacity: true)
@@ -93,7 +93,7 @@ final class IndexBuilder {
     for entry in entries {
       try meter.spend(64)
       try sqlErrors { () throws(TransactionError) in
-        unsafe try transaction.deleteUnshared(put(entry).key)
+        unsafe try transaction.deleteUnshared(packed(entry).key)
         try transaction.makeRoom()
       }
     }
@@ -116,6 +116,8 @@ final class IndexBuilder {
 
   /// Puts all that was collected. Nothing may be added afterwards.
   func finish(_ duplicate: Duplicate) throws(SQLError) {
+    // The write set takes more room than the chunk, and would be staged when it has nearly all.
+    if 4 * sizeBytes >= 3 * session.database.manager.options.stagingSizeBytes { isLarge = true }
     if try !spill() { try takeChunk { (piece) throws(SQLError) in try put(piece, duplicate) } }
     // The merge gets its memory.
     entries = []

@@ -92,6 +92,7 @@ struct StagedParts {
     guard let first = unsafe puts.first else { return }
     let (transaction, staged, kind) = (self.transaction, self.staged, WriteBatch.Kind.put.rawValue)
     let (space, known) = unsafe (StagedWrites.space(first.key), try firstStaged(among: puts, from: first.key))
+    batch.reserve(sizeBytes: Self.partSizeBytes)
     var last: PackedPut?
     var run = unsafe StagedKeys.Run()
     while let next = unsafe puts.first, unsafe StagedWrites.space(next.key) == space {

@@ -18,14 +18,8 @@ extension TransactionManager {
 
   /// A transaction that commits `part` and nothing else.
   private func carrier(of part: WriteBatchBuilder, session: UInt64) throws(TransactionError) -> Transaction {
-    var writer = ByteWriter(capacity: part.estimatedSizeBytes)
-    part.encode(into: &writer)
-    let bytes = writer.bytes
-    let batch = LargeBatch(capacityBytes: bytes.count)
-    unsafe batch.fill { room in
-      unsafe room.copyBytes(from: bytes)
-      return bytes.count
-    }
+    let batch = LargeBatch(capacityBytes: part.estimatedSizeBytes)
+    unsafe batch.fill { unsafe part.encode(at: $0) }
     // Whoever waits for the right of way may wait for the transaction that this belongs to.
     var options = TransactionOptions(session: session)
     options.givesWay = false
