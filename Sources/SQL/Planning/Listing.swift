@@ -9,11 +9,13 @@ final class Listing: Sendable {
   let lists: [IndexList]
   /// One interval of the primary key, outside of which no list need be read.
   let within: AccessPath?
+  /// Rather than gather more entries than these, the rows of that interval are read.
+  let mostGathered: Int
   /// Whether nothing but its key is needed of a row that the lists have proven.
   let sparesFetch: Bool
 
-  init(_ lists: [IndexList], within: AccessPath?, sparesFetch: Bool) {
-    (self.lists, self.within, self.sparesFetch) = (lists, within, sparesFetch)
+  init(_ lists: [IndexList], within: AccessPath?, mostGathered: Int, sparesFetch: Bool) {
+    (self.lists, self.within, self.mostGathered, self.sparesFetch) = (lists, within, mostGathered, sparesFetch)
   }
 
   /// Whether rows come as their entries are found, and not in the table's order.

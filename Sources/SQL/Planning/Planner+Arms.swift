@@ -3,7 +3,7 @@ internal import Values
 // `a = 1 OR b = 2`: a scan for each arm, one after the other.
 //
 // A row may satisfy several arms. With few arms, each leaves out the rows of those before it. Such tests grow by the square of
-// the arms, so with many the keys of the rows are remembered instead. An arm may have arms of its own, but those may not.
+// the arms, so with many, or slow ones, the keys of the rows are remembered instead. An arm may have arms of its own, but those may not.
 //
 // Several permissive policies are such an OR, too. Its arms stay guards, which are tested before all that the statement says.
 
@@ -23,6 +23,12 @@ extension Planner {
     let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
     guard (scan.guards + filters).contains(where: { arms(of: $0, scan) != nil }) else { return one }
     var toBeat = one.cost
+    func findsWords(_ filter: TypedExpression) -> Bool {
+      arms(of: filter, scan) != nil && filter.contains(\.findsWords)
+    }
+    if filters.contains(where: findsWords) {
+      toBeat += Cost.slowCall * rows(scan.table) * fraction(filters.filter { !findsWords($0) }, of: scan)
+    }
     if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
       // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
       toBeat *= min(1, max(limit, 1) / max(one.rows, 1)) / 4
@@ -76,8 +82,8 @@ extension Planner {
     isNested: Bool
   ) -> PlanNode? {
     var (scan, needed) = (scan, needed)
-    let areMany = arms.count > Self.mostArmsTested
-    if areMany {
+    let isByKeys = arms.count > Self.mostArmsTested || arms.dropLast().contains { $0.contains(\.findsWords) }
+    if isByKeys {
       guard scan.guards.allSatisfy(mayRepeat) else { return nil }
       let key = scan.keySlot ?? binder.newSlot(.bytea)
       scan.keySlot = key
@@ -86,7 +92,7 @@ extension Planner {
     var nodes: [PlanNode] = []
     var (rows, cost) = (0.0, 0.0)
     for (place, own) in arms.lazy.map(\.conjuncts).enumerated() {
-      let others = areMany ? [] : arms[..<place].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
+      let others = isByKeys ? [] : arms[..<place].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
       var (scan, filters) = (scan, rest)
       let first = areGuards ? 0 : scan.guards.count + rest.count
       if areGuards { scan.guards = own + others + scan.guards } else { filters += own + others }
@@ -98,7 +104,7 @@ extension Planner {
         return nil
       }
       rows += node.rows
-      cost += node.cost + (areMany ? node.rows * Cost.hashBuild : 0)
+      cost += node.cost + (isByKeys ? node.rows * Cost.hashBuild : 0)
       guard cost < toBeat, !mustStop(after: 1024) else { return nil }
       // What says nothing of the row may be there to keep the bounds from failing.
       let guards = TypedExpression.conjunction(own.filter { slots($0).isDisjoint(with: scan.slots) })
@@ -106,7 +112,7 @@ extension Planner {
         guards.map { PlanNode(.gate(node, $0), rows: node.rows, startup: node.startup, cost: node.cost) } ?? node)
     }
     let all = PlanNode(.append(nodes.map { ($0, []) }, slots: []), rows: rows, cost: cost)
-    guard areMany, let key = scan.keySlot else { return all }
+    guard isByKeys, let key = scan.keySlot else { return all }
     let saved = needed.intersection(LogicalPlan.scan(scan).slots).sorted()
     return PlanNode(.distinct(all, [.column(key, .bytea)], saved: saved, sorted: false), rows: rows, cost: cost)
   }

@@ -24,14 +24,15 @@ extension Planner {
       }
       let isKnown =
         item.parts == .values
-        || isFixed && rows(scan.table) >= Cost.leastRows && (item.parts.isOfIntervals || !item.query.hasSubplan)
+        || isFixed && rows(scan.table) >= Cost.leastRows && sample(of: scan)?.canTry(condition) == true
       let subject = expression(of: index.keys[item.place], scan)
       let computing = subject.map { $0.isSlow ? Cost.slowCall : longCost(scan, slots($0)) } ?? 0
       let testing = item.parts == .values || item.parts.isOfIntervals ? 0 : Cost.itemTest
       return IndexList(
         index: index, search: .items(item), conditions: [condition], isOrdered: isOrdered, isExact: isExact,
         share: isKnown ? fraction([condition], of: scan) : Self.itemShare, isKnown: isKnown,
-        testCost: computing + testing)
+        testCost: computing + testing,
+        seeks: item.symbol == "@>" || !item.query.type.isArray ? 1 : Double(max(elementCount(item.query) ?? 1, 1)))
     }
   }
 

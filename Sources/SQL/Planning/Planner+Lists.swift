@@ -87,9 +87,10 @@ extension Planner {
     let tested = request.conditions.filter { !proven.has($0) }
     let sparesFetch = scan.isInKey(places(request.needed.union(slots(tested)), scan))
     var path = AccessPath(index: lists[0].index.isPrimary ? nil : lists[0].index)
-    path.listing = Listing(lists, within: within, sparesFetch: sparesFetch)
-    path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     let part = within.map { fraction($0.conditions, of: scan) } ?? 1
+    let reading = Cost.seek + rows(scan.table) * part * (1 + (lists.map(\.testCost).max() ?? 0))
+    path.listing = Listing(lists, within: within, mostGathered: Int(min(reading, 1e15)), sparesFetch: sparesFetch)
+    path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.
     let left = lists.indices.map { last in
       let some = lists[...last]

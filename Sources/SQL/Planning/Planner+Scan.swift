@@ -85,7 +85,8 @@ extension Planner {
   /// What it may cost that the rows which pass a filter are not spread evenly over the order, where another way need not test so
   /// much: the jobs of a queue that are done lie before all that are not, whatever the table was like when it was planned.
   private func unevenness(of path: Candidate, among paths: [Candidate], _ total: Double) -> Double {
-    guard paths.count > 1, path.path.listing == nil, let count = path.filter?.conjuncts.count else { return 0 }
+    guard paths.count > 1, var count = path.filter?.conjuncts.count else { return 0 }
+    if path.path.listing != nil { count = count > path.path.conditions.count ? count : 0 }
     return paths.contains { $0.filter?.conjuncts.count ?? 0 < count } ? min(total / 20, 2000) : 0
   }
 

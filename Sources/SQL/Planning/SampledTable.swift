@@ -215,7 +215,7 @@ final class SampledTable {
     return sample.columns.column(slot - base, of: table, order, sample.rows)
   }
 
-  private func canTry(_ predicate: TypedExpression) -> Bool {
+  func canTry(_ predicate: TypedExpression) -> Bool {
     predicate.contains(\.isColumn) && !(isGuarded && predicate.contains { !$0.isLeakproofStep })
       && !predicate.contains { part in
         switch part.node {

@@ -129,6 +129,26 @@ import Testing
     #expect(!twins.plan("SELECT name FROM # WHERE a = 3 AND b = 4").contains("Intersected"))
   }
 
+  /// Each list has a part of the table to itself, and no prefix is short.
+  @Test func manyLongListsAreJoined() throws {
+    let twins = try Twins()
+    twins.both("UPDATE # SET tags = ARRAY(SELECT generate_series(1000, 1000 + id / 1000 * 12)) || id / 200")
+    for condition in [
+      "tags && ARRAY(SELECT generate_series(0, 12))", "tags && ARRAY(SELECT generate_series(1000, 1030))",
+      "words @@ (SELECT 'w:* & w2:*'::tsquery)", "id BETWEEN 100 AND 400 AND words @@ (SELECT 'w:*'::tsquery)",
+    ] {
+      for order in ["id", "id DESC"] {
+        #expect(try twins.work("SELECT id FROM # WHERE \(condition) ORDER BY \(order)").rows > 200)
+      }
+    }
+  }
+
+  @Test func armsComputeNoWords() throws {
+    let twins = try Twins()
+    let query = "SELECT a FROM # WHERE to_tsvector('simple', body) @@ 'w5' OR tags @> '{11}' ORDER BY id"
+    #expect(try twins.work(query).rechecked == 0 && !twins.plan(query).contains("NOT TRUE"), "\(twins.plan(query))")
+  }
+
   @Test func aCursorKeepsItsRowsWhileItsListsChange() throws {
     let twins = try Twins()
     let said = twins.both(

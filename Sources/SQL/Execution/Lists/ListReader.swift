@@ -72,10 +72,23 @@ final class ListReader {
 
   /// Of rows that are in order.
   func places(of rows: [ListedRow], in stretch: Stretch) -> Range<Int> {
-    func place(_ bound: [UInt8]) -> Int {
-      rows.startOfRest { !key(of: $0, behind: []).lexicographicallyPrecedes(bound) } ?? rows.count
+    guard let first = rows.first, let last = rows.last else { return 0..<0 }
+    func isFrom(_ row: ListedRow, _ bound: [UInt8]) -> Bool {
+      Bytes.with(bound) { key(of: row, behind: []).compare($0) >= 0 }
     }
-    return place(stretch.lower)..<place(stretch.upper)
+    func place(_ bound: [UInt8]) -> Int { rows.startOfRest { isFrom($0, bound) } ?? rows.count }
+    let start = isFrom(first, stretch.lower) ? 0 : place(stretch.lower)
+    return start..<(isFrom(last, stretch.upper) ? place(stretch.upper) : rows.count)
+  }
+
+  /// No more than `most` of those in the stretch, which ends with the last of them if there are more.
+  func first(_ most: Int, of rows: [ListedRow], in stretch: inout Stretch) -> [ListedRow] {
+    var places = places(of: rows, in: stretch)
+    if places.count > most {
+      places = stretch.isReverse ? places.suffix(most) : places.prefix(most)
+      stretch.end(with: bound(rows[stretch.isReverse ? places.lowerBound : places.upperBound - 1]))
+    }
+    return Array(rows[places])
   }
 
   // MARK: Reading

@@ -87,7 +87,7 @@ extension [ListedRow] {
 }
 
 /// An interval of a table's keys, without the table's prefix.
-struct Stretch {
+struct Stretch: Equatable {
   var lower: [UInt8] = []
   var upper: [UInt8] = [KeyCodec.afterAll]
   /// It is read from its upper end.

@@ -1,5 +1,6 @@
 internal import Platform
 internal import Syntax
+internal import Transactions
 internal import Values
 
 // Finding rows by several items or indexes, before any row is fetched.
@@ -17,12 +18,15 @@ internal import Values
 //
 // 1. A list may give rows that it does not have, each with a doubt of the condition that it stands for. It leaves out none.
 // 2. Stretches grow, so LIMIT reads little, and are bounded, so memory does not depend on the lengths of ordered lists.
-// 3. `reach` is a guess on which only time depends, and does not count as read.
+// 3. `reach` is a guess on which only time depends, and at serializable does not count as read.
+// 4. A statement that changes its rows does so behind the stretch, and so meets none twice, whatever index they move in.
 
 /// Rows of one table, in its order. Made for one search.
 class RowList {
   /// How far a list gets with so many rows tells how dense it is. They are the first two batches of a cursor.
   static let probedRows = 20
+  /// So many entries are gathered to see whether they are all.
+  static let firstGathered = 1000
 
   enum Reach {
     case unknown
@@ -113,16 +117,12 @@ final class GatheredList: RowList {
 
   override func rows(in stretch: inout Stretch, most: Int) throws(SQLError) -> [ListedRow] {
     guard try gather(most: .max), let all else { preconditionFailure("no list has that many entries") }
-    var places = reader.places(of: all, in: stretch)
-    if places.count > most {
-      places = stretch.isReverse ? places.suffix(most) : places.prefix(most)
-      stretch.end(with: reader.bound(all[stretch.isReverse ? places.lowerBound : places.upperBound - 1]))
-    }
-    return Array(all[places])
+    return reader.first(most, of: all, in: &stretch)
   }
 
   override func reach(in stretch: Stretch) throws(SQLError) -> Reach {
-    guard try gather(most: 50 * Self.probedRows), let all else { return .unknown }
+    if reader.transaction.isolation != .serializable { _ = try gather(most: Self.firstGathered) }
+    guard let all else { return .unknown }
     let places = reader.places(of: all, in: stretch)
     guard places.count >= Self.probedRows else { return .end(rows: places.count) }
     return .upTo(all[stretch.isReverse ? places.upperBound - Self.probedRows : places.lowerBound + Self.probedRows - 1])
@@ -131,7 +131,7 @@ final class GatheredList: RowList {
 
 /// The rows that are in any of several lists.
 final class AnyList: RowList {
-  /// The one that has last ended a stretch is first: what others have read beyond that end was in vain.
+  /// Those that have last ended a stretch are first: what others have read beyond that end was in vain.
   private var parts: [RowList]
   /// How many rows all have had for each of the densest.
   private var spread: Int
@@ -152,23 +152,30 @@ final class AnyList: RowList {
   override func rows(in stretch: inout Stretch, most: Int) throws(SQLError) -> [ListedRow] {
     try StackGuard.check()
     // Each part takes a seek, however short the stretch is.
-    let each = max(most, ListReader.seekEffort * parts.count) / spread
-    var (found, densest) = ([[ListedRow]](), 0)
-    for (place, part) in parts.enumerated() {
+    let budget = max(most, ListReader.seekEffort * parts.count)
+    let each = min(budget / spread, most)
+    var (found, total) = ([[ListedRow]](), 0)
+    var (ending, others) = ([RowList](), [RowList]())
+    for part in parts {
       let before = stretch
       let rows = try part.rows(in: &stretch, most: each)
+      if before == stretch { others.append(part) } else { ending.append(part) }
       if !rows.isEmpty { found.append(rows) }
-      if before.lower != stretch.lower || before.upper != stretch.upper { densest = place }
+      total += rows.count
+      guard total > 4 * budget else { continue }
+      found = [reader.first(budget, of: try merged(found, in: stretch), in: &stretch)]
+      total = found[0].count
     }
-    var (all, longest) = ([ListedRow](), 1)
-    for rows in found {
-      let places = densest == 0 ? rows.indices : reader.places(of: rows, in: stretch)
-      all += rows[places]
-      longest = max(longest, places.count)
-    }
-    if densest > 0 { parts.swapAt(0, densest) }
-    spread = max(1, all.count / longest)
-    return found.count > 1 ? try all.ordered() : all
+    parts = ending.reversed() + others
+    let all = try merged(found, in: stretch)
+    spread = min(max(1, all.count / each), max(parts.count, 1))
+    return all
+  }
+
+  private func merged(_ lists: [[ListedRow]], in stretch: Stretch) throws(SQLError) -> [ListedRow] {
+    var all: [ListedRow] = []
+    for rows in lists { all += rows[reader.places(of: rows, in: stretch)] }
+    return lists.count > 1 ? try all.ordered() : all
   }
 
   override func reach(in stretch: Stretch) throws(SQLError) -> Reach {
@@ -202,7 +209,7 @@ final class AnyList: RowList {
 
 /// The rows that are in all of several lists, and in none of some others.
 final class AllList: RowList {
-  /// The first is not negated, and is read where nothing is known of any.
+  /// The first is not negated, and can be gathered.
   private let parts: [ListSieve]
 
   init(_ parts: [ListSieve], _ reader: ListReader) {
@@ -222,18 +229,32 @@ final class AllList: RowList {
   private func ranked(in stretch: Stretch) throws(SQLError) -> [(part: ListSieve, reach: Reach)] {
     try StackGuard.check()
     var ranked = parts.map { (part: $0, reach: Reach.unknown) }
-    for place in parts.indices where !parts[place].isNegated {
-      ranked[place].reach = try parts[place].list.reach(in: stretch)
-      // To fetch so few takes no longer than a look at another list.
-      if case .end(...2) = ranked[place].reach { break }
+    var fewest = Int.max
+    for (place, part) in parts.enumerated() where !part.isNegated {
+      // To fetch a few rows takes no longer than a look at other lists.
+      guard fewest > max(part.prefixes.count, 1) * ListReader.seekEffort / ListReader.fetchEffort else { continue }
+      ranked[place].reach = try part.list.reach(in: stretch)
+      if case .end(let rows) = ranked[place].reach { fewest = min(fewest, rows) }
     }
     return ranked.sorted { $0.reach.isBeyond($1.reach, isReverse: stretch.isReverse) }
+  }
+
+  /// The place of the part that is gathered with the fewest entries.
+  private func shortest() throws(SQLError) -> Int {
+    var most = Self.firstGathered
+    while true {
+      most *= 8
+      for (place, part) in parts.enumerated() where !part.isNegated {
+        if try part.list.gather(most: most) { return place }
+      }
+    }
   }
 
   override func reach(in stretch: Stretch) throws(SQLError) -> Reach { try ranked(in: stretch)[0].reach }
 
   override func rows(in stretch: inout Stretch, most: Int) throws(SQLError) -> [ListedRow] {
-    let ranked = try ranked(in: stretch)
+    var ranked = try ranked(in: stretch)
+    if case .unknown = ranked[0].reach { ranked.swapAt(0, try shortest()) }
     var rows = try ranked[0].part.list.rows(in: &stretch, most: most)
     for (part, _) in ranked.dropFirst() where !rows.isEmpty {
       rows = try part.sift(rows, isRemembered: stretch.isRemembered)
