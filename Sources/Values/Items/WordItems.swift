@@ -21,22 +21,28 @@ enum WordItems {
     }
   }
 
-  /// A tree that is too deep to go away without a stack is not built.
-  private static let mostDepth = 1000
+  /// What lies deeper is left to the rows: a search takes time by the square of the depth.
+  private static let mostDepth = 32
 
   static func need(of query: SearchQuery) -> (need: ItemNeed, isExact: Bool) {
-    var stack: [Part] = []
-    for node in query.nodes.reversed() {
-      let part: Part
-      if node.isBinary {
-        let right = stack.removeLast()
-        part = joined(stack.removeLast(), node.kind, right)
-      } else {
-        part = node.kind == .not ? negated(stack.removeLast()) : word(node)
-      }
-      stack.append(part.depth > mostDepth ? .unknown : part)
+    // A chain of one operator is one level, however long it is.
+    var stack: [(kind: SearchQuery.Kind, parts: [Part])] = []
+    func pop(within kind: SearchQuery.Kind) -> [Part] {
+      let top = stack.removeLast()
+      return top.kind == kind || top.parts.count == 1 ? top.parts : [joined(top.parts, by: top.kind)]
     }
-    return stack.last?.whole ?? (.nothing, true)
+    for node in query.nodes.reversed() {
+      guard node.isBinary else {
+        let part = node.kind == .not ? negated(pop(within: .not)[0]) : word(node)
+        stack.append((.word, [part]))
+        continue
+      }
+      var (short, long) = (pop(within: node.kind), pop(within: node.kind))
+      if short.count > long.count { swap(&short, &long) }
+      long += short
+      stack.append((node.kind, long))
+    }
+    return stack.isEmpty ? (.nothing, true) : pop(within: .word)[0].whole
   }
 
   private static func word(_ node: SearchQuery.Node) -> Part {
@@ -51,18 +57,19 @@ enum WordItems {
     return Part(need: .anything, lacking: [need], isExact: true, words: .anything, depth: part.depth + 1)
   }
 
-  private static func joined(_ left: Part, _ kind: SearchQuery.Kind, _ right: Part) -> Part {
-    let depth = max(left.depth, right.depth) + 1
+  private static func joined(_ parts: [Part], by kind: SearchQuery.Kind) -> Part {
+    let depth = parts.reduce(0) { max($0, $1.depth) } + 1
+    guard depth <= mostDepth else { return .unknown }
     guard kind != .or else {
-      let (one, other) = (left.whole, right.whole)
+      let arms = parts.map(\.whole)
       return Part(
-        need: .any(of: [one.need, other.need]), isExact: one.isExact && other.isExact,
-        words: .any(of: [left.words, right.words]), depth: depth)
+        need: .any(of: arms.map(\.need)), isExact: arms.allSatisfy(\.isExact), words: .any(of: parts.map(\.words)),
+        depth: depth)
     }
-    let words = ItemNeed.all(of: [left.words, right.words])
+    let words = ItemNeed.all(of: parts.map(\.words))
     guard kind == .and else { return Part(need: words, isExact: false, words: words, depth: depth) }
     return Part(
-      need: .all(of: [left.need, right.need]), lacking: left.lacking + right.lacking,
-      isExact: left.isExact && right.isExact, words: words, depth: depth)
+      need: .all(of: parts.map(\.need)), lacking: parts.flatMap(\.lacking), isExact: parts.allSatisfy(\.isExact),
+      words: words, depth: depth)
   }
 }

@@ -16,7 +16,7 @@ struct EnglishStemmer {
     init(of word: Bytes) {
       (letters, count) = (word.reduce(0) { $0 << 8 | UInt64($1) }, min(word.count, 8))
     }
-    init(_ text: StaticString) { self.init(of: text.bytes) }
+    init(_ text: StaticString) { self.init(of: Bytes(text)) }
 
     func ends(with other: Suffix) -> Bool { (letters ^ other.letters) &<< (64 &- 8 &* other.count) == 0 }
   }
@@ -88,7 +88,7 @@ struct EnglishStemmer {
     for index in word.indices where word[index] == UInt8(ascii: "y") {
       if index == 0 || isVowel(index - 1) { word[index] = UInt8(ascii: "Y") }
     }
-    first = EnglishStemmer.beginnings.first { word.starts(with: $0.bytes) }?.utf8CodeUnitCount ?? regionStart(0)
+    first = EnglishStemmer.beginnings.first { word.starts(with: Bytes($0)) }?.utf8CodeUnitCount ?? regionStart(0)
     second = regionStart(first)
   }
   private static let beginnings: [StaticString] = ["gener", "commun", "arsen"]
@@ -111,7 +111,7 @@ struct EnglishStemmer {
 
   @inline(__always)
   private func ends(_ suffix: StaticString) -> Bool {
-    let (suffix, start) = (suffix.bytes, word.count - suffix.utf8CodeUnitCount)
+    let (suffix, start) = (Bytes(suffix), word.count - suffix.utf8CodeUnitCount)
     return start >= 0 && (0..<suffix.count).allSatisfy { word[start + $0] == suffix[$0] }
   }
   private func hasVowel(before end: Int) -> Bool { (0..<max(end, 0)).contains(where: isVowel) }
@@ -151,7 +151,7 @@ struct EnglishStemmer {
   private static let ion = Suffix("ion")
 
   private func isAny(of letters: StaticString, _ index: Int) -> Bool {
-    index >= 0 && letters.bytes.contains(word[index])
+    index >= 0 && Bytes(letters).contains(word[index])
   }
 
   /// Applies the rule whose suffix the word has, if `holds` for the suffix and the length of what is before it.
@@ -213,9 +213,4 @@ struct EnglishStemmer {
       if endsShort { word.append(UInt8(ascii: "e")) }
     }
   }
-}
-
-extension StaticString {
-  /// Of a literal of a text, which lasts.
-  fileprivate var bytes: Bytes { unsafe Bytes(start: utf8Start, count: utf8CodeUnitCount) }
 }

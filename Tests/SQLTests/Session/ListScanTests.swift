@@ -95,6 +95,7 @@ import Testing
           searches.one(order, "\(order.replacing(",", with: " DESC,")) DESC") + searches.one("", "", " LIMIT 100")
         let query = "SELECT \(searches.one(order, "id, a, body")) FROM # WHERE \(condition) ORDER BY \(end)"
         twins.both(query, "seed \(seed)")
+        if round % 4 == 0 { twins.both("SELECT count(*) FROM # WHERE \(condition)", "seed \(seed)") }
         if twins.plan(query).contains("Intersected With") { combined += 1 }
         guard round > 40, round % 4 == 0 else { continue }
         let change = searches.one("a = b % 13, b = a", "body = 'w30 w3', words = 'w5 w700', tags = '{2, 101}'")
@@ -141,6 +142,16 @@ import Testing
         #expect(try twins.work("SELECT id FROM # WHERE \(condition) ORDER BY \(order)").rows > 200)
       }
     }
+  }
+
+  @Test func longQueriesAreSearchedAndDeepOnesTested() throws {
+    let twins = try Twins()
+    let long =
+      "SELECT id FROM found WHERE words @@ (SELECT '\((100..<1300).map { "w\($0)" }.joined(separator: "|"))'::tsquery)"
+    #expect(twins.plan(long).contains(/entries=[1-9]\d* fetched=0/))
+    #expect(twins.session.lines(long) == twins.both("SELECT id FROM # WHERE words @@ 'w101 | w700' ORDER BY id"))
+    let deep = String(repeating: "w11 & (w5 | ", count: 40) + "w2" + String(repeating: ")", count: 40)
+    #expect(try twins.work("SELECT id FROM # WHERE words @@ '\(deep)' ORDER BY id").rechecked > 0)
   }
 
   @Test func armsComputeNoWords() throws {

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -15,6 +16,7 @@ final class ListScanSource: TableSource {
   private static let mostRows = 8192
 
   private let listing: Listing
+  private let isStreamed: Bool
   private let searches: [Search]
   private let within: KeyBounds?
   private let reader: ListReader
@@ -31,6 +33,8 @@ final class ListScanSource: TableSource {
   /// Of all rows of this search.
   private var doubts: Doubts = 0
   private var testers: [RowTester] = []
+  /// Which of them the last row took, and for which doubts.
+  private var last: (place: Int, doubts: Doubts)?
   private var ahead = RowsAhead()
   private var neighbours: NeighbourRows?
   private var fetchCount = 0
@@ -41,7 +45,7 @@ final class ListScanSource: TableSource {
   private var isWhole = false
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ listing: Listing, transaction: Transaction) throws(SQLError) {
-    self.listing = listing
+    (self.listing, isStreamed) = (listing, listing.isStreamed)
     searches = try listing.lists.map { (list) throws(SQLError) in
       switch list.search {
       case .items(let item): .items(item, query: try CompiledExpression(item.query))
@@ -88,7 +92,7 @@ final class ListScanSource: TableSource {
         let need = item.placed(found.need, in: own.index.isPrimary ? plan.scan.table.storage : own.index.storage)
         condition.isExact = found.isExact
         if !found.isExact { doubts |= condition.doubt }
-        if listing.isStreamed { stream = IntervalReader.Stream(need) }
+        if isStreamed { stream = IntervalReader.Stream(need) }
         if stream != nil { return true }
         sieves += try maker.sieves(need, condition)
       case .keys(let bounds, let isOrdered):
@@ -118,35 +122,43 @@ final class ListScanSource: TableSource {
     return list
   }
 
-  private func tester(_ doubts: Doubts) throws(SQLError) -> RowTester {
-    for tester in testers where tester.doubts == doubts { return tester }
-    let tester = unsafe try RowTester(state, plan, doubts: doubts, transaction: transaction)
-    try tester.begin()
-    testers.append(tester)
-    return tester
+  private func placeOfTester(_ doubts: Doubts) throws(SQLError) -> Int {
+    if let last, last.doubts == doubts { return last.place }
+    let place = testers.firstIndex { $0.doubts == doubts } ?? testers.count
+    if place == testers.count {
+      testers.append(unsafe try RowTester(state, plan, doubts: doubts, transaction: transaction))
+      try testers[place].begin()
+    }
+    last = (place, doubts)
+    return place
   }
 
   override func next() throws(SQLError) -> Bool {
     if isWhole { return try whole!.next() }
     while true {
       if nextRow == found.count, try !readOn() { return ahead.end() }
-      let (row, place) = (found[nextRow], nextRow)
+      let place = nextRow
       nextRow += 1
       try tick()
-      let tester = try tester(row.doubts | doubts)
-      tester.arena.reset()
-      let key = tester.arena.copy(reader.key(of: row))
-      if tester.doubts != 0 { counts.rechecked &+= 1 }
-      if try tester.isOfKey ? tester.accept(key: key) : tester.accept(fetched: fetch(key, place, tester), under: key) {
-        return true
-      }
+      let own = try placeOfTester(found[place].doubts | doubts)
+      let passes = unsafe try Uncounted(testers[own]).use { (tester) throws(SQLError) in try take(place, tester) }
+      if passes { return true }
     }
+  }
+
+  @inline(__always)
+  private func take(_ place: Int, _ tester: RowTester) throws(SQLError) -> Bool {
+    if tester.readsNothing { return true }
+    tester.arena.reset()
+    let key = tester.arena.copy(reader.key(of: found[place]))
+    if tester.doubts != 0 { counts.rechecked &+= 1 }
+    return try tester.isOfKey ? tester.accept(key: key) : tester.accept(fetched: fetch(key, place, tester), under: key)
   }
 
   private func fetch(_ key: Bytes, _ place: Int, _ tester: RowTester) throws(SQLError) -> Bytes {
     counts.fetched &+= 1
     fetchCount &+= 1
-    if fetchCount > NeighbourRows.leastRows {
+    if fetchCount > NeighbourRows.leastRows, !isStreamed {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, tester.abridged) }
       if let row = unsafe try neighbours?.row(key, transaction) { return row }
     }
@@ -185,7 +197,7 @@ final class ListScanSource: TableSource {
   }
 
   override var told: [String] {
-    listing.isStreamed
+    isStreamed
       ? [] : ["Lists: entries=\(reader.entryCount) fetched=\(counts.fetched) rechecked=\(counts.rechecked)"]
   }
 

@@ -59,7 +59,7 @@ final class ListSieve {
     var rest = rows[...]
     given += rows.count
     // One that has not paid is tried again after a while.
-    credit += rows.count
+    credit += rows.count / 8
     while !rest.isEmpty, credit >= 0, rest.count * worth.refused >= prefixes.count * ListReader.seekEffort,
       try list.gather(most: 2 * given * worth.refused)
     {
@@ -100,9 +100,9 @@ final class ListSieve {
       for row in rows[..<count] { try reader.countAsRead(row, inList: prefix) }
     }
     let stayed = kept.count - before.kept
-    let spared = (count - stayed) * worth.refused + stayed * worth.kept
-    credit = min(credit + spared - (reader.effort - before.effort), Self.mostCredit)
-    step = credit < 0 ? Self.firstStep : min(8 * step, 1024)
+    let gain = (count - stayed) * worth.refused + stayed * worth.kept - (reader.effort - before.effort)
+    credit = min(credit + gain, Self.mostCredit)
+    step = credit < 0 ? Self.firstStep : min((gain < 0 ? 2 : 8) * step, 1024)
     return count
   }
 }

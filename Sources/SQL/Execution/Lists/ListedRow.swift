@@ -63,6 +63,24 @@ extension [ListedRow] {
     return result
   }
 
+  /// The same of two lists that are in order.
+  func merged(with other: ArraySlice<ListedRow>) -> [ListedRow] {
+    var result: [ListedRow] = []
+    result.reserveCapacity(count + other.count)
+    var (own, others) = (0, other.startIndex)
+    while own < count, others < other.endIndex {
+      let order = self[own].compare(other[others])
+      var row = order <= 0 ? self[own] : other[others]
+      if order == 0 { row.doubts &= other[others].doubts }
+      result.append(row)
+      if order <= 0 { own &+= 1 }
+      if order >= 0 { others &+= 1 }
+    }
+    result += self[own...]
+    result += other[others...]
+    return result
+  }
+
   private func order() throws(SQLError) -> [Int32] {
     var heads = ByteBuffer(capacity: 8 * count)
     for row in self { heads.append(big: row.head) }

@@ -173,9 +173,10 @@ final class AnyList: RowList {
   }
 
   private func merged(_ lists: [[ListedRow]], in stretch: Stretch) throws(SQLError) -> [ListedRow] {
-    var all: [ListedRow] = []
-    for rows in lists { all += rows[reader.places(of: rows, in: stretch)] }
-    return lists.count > 1 ? try all.ordered() : all
+    let parts = lists.map { $0[reader.places(of: $0, in: stretch)] }
+    // From there on a sort takes fewer passes.
+    if parts.count > 4 { return try parts.reduce(into: [ListedRow]()) { $0 += $1 }.ordered() }
+    return parts.reduce([ListedRow]()) { $0.merged(with: $1) }
   }
 
   override func reach(in stretch: Stretch) throws(SQLError) -> Reach {

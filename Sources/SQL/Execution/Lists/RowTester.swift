@@ -9,6 +9,8 @@ final class RowTester: TableSource {
   let doubts: Doubts
   /// Whether all that is read of a row is in its key.
   let isOfKey: Bool
+  /// As for `count(*)`.
+  let readsNothing: Bool
   private let keys: EntryDecoder
 
   init(_ state: ExecutionState, _ whole: ScanPlan, doubts: Doubts, transaction: Transaction) throws(SQLError) {
@@ -26,6 +28,7 @@ final class RowTester: TableSource {
     }
     self.doubts = doubts
     isOfKey = plan.scan.isInKey(plan.filterPlaces + plan.otherPlaces)
+    readsNothing = isOfKey && plan.filter == nil && plan.otherPlaces.isEmpty
     keys = EntryDecoder(plan)
     try super.init(state, plan, transaction: transaction)
   }
