@@ -154,6 +154,14 @@ import Testing
     #expect(try twins.work("SELECT id FROM # WHERE words @@ '\(deep)' ORDER BY id").rechecked > 0)
   }
 
+  /// Behind a list of one row the other is not looked at before it sifts.
+  @Test func aQueryWithoutWordsSiftsAllOut() throws {
+    let twins = try Twins()
+    twins.both("UPDATE # SET body = 'only' WHERE id = 5")
+    let search = "to_tsvector('simple', body) @@"
+    #expect(twins.both("SELECT id FROM # WHERE \(search) 'only' AND \(search) (SELECT NULL::tsquery)") == ["id"])
+  }
+
   @Test func armsComputeNoWords() throws {
     let twins = try Twins()
     let query = "SELECT a FROM # WHERE to_tsvector('simple', body) @@ 'w5' OR tags @> '{11}' ORDER BY id"

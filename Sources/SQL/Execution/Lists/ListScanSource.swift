@@ -21,7 +21,7 @@ final class ListScanSource: TableSource {
   private let within: KeyBounds?
   private let reader: ListReader
   private let intervals: IntervalReader
-  /// Nil at the end.
+  /// Nil where the stream or the table is read, or nothing.
   private var list: RowList?
   private var rest = Stretch()
   private var wanted = 0

@@ -5,7 +5,8 @@ internal import Values
 /// Takes out of another list's rows those that its own lacks, or has. It reads its list from the first of them to the last, as long as
 /// that costs less than it spares; the others stay in doubt, or have their entries searched for.
 ///
-/// At serializable only the entries of those rows count as read: what else the list gains or loses is no conflict.
+/// At serializable only the entries of those rows count as read: what else the list gains or loses is no conflict. Of one
+/// that gathers, or has more than `mostPoints` lists, all counts that was read.
 final class ListSieve {
   /// What a list stands for.
   struct Condition {
@@ -46,7 +47,7 @@ final class ListSieve {
   private var worth: (refused: Int, kept: Int) {
     let fetch = ListReader.fetchEffort
     guard !condition.isCostly else {
-      let test = fetch * (hasPoints ? prefixes.count : Self.mostPoints)
+      let test = fetch * (hasPoints ? max(prefixes.count, 1) : Self.mostPoints)
       return (test, test)
     }
     return (fetch, !condition.isExact ? 0 : condition.sparesFetch ? fetch : fetch / 6)

@@ -21,7 +21,7 @@ internal import Values
 // 3. `reach` is a guess on which only time depends, and at serializable does not count as read.
 // 4. A statement that changes its rows does so behind the stretch, and so meets none twice, whatever index they move in.
 
-/// Rows of one table, in its order. Made for one search.
+/// Rows of one table, in its order. Made for one search. Only its subclasses are made.
 class RowList {
   /// How far a list gets with so many rows tells how dense it is. They are the first two batches of a cursor.
   static let probedRows = 20
@@ -56,7 +56,7 @@ class RowList {
   /// Its rows in a stretch, ascending. After about `most` it ends the stretch early, but never before it has begun.
   func rows(in stretch: inout Stretch, most: Int) throws(SQLError) -> [ListedRow] { fatalError("abstract") }
   func reach(in stretch: Stretch) throws(SQLError) -> Reach { fatalError("abstract") }
-  /// By searching for the row's entries. Not of one that `gathers`.
+  /// By searching for the row's entries. One that `gathers` lacks this, and `ListSieve.hasPoints` keeps it from being asked.
   func has(_ row: ListedRow) throws(SQLError) -> Bool { fatalError("abstract") }
   /// Gathers what has to be; false where that takes more than `most` entries.
   func gather(most: Int) throws(SQLError) -> Bool { true }
@@ -153,7 +153,7 @@ final class AnyList: RowList {
     try StackGuard.check()
     // Each part takes a seek, however short the stretch is.
     let budget = max(most, ListReader.seekEffort * parts.count)
-    let each = min(budget / spread, most)
+    let each = max(1, min(budget / spread, most))
     var (found, total) = ([[ListedRow]](), 0)
     var (ending, others) = ([RowList](), [RowList]())
     for part in parts {
