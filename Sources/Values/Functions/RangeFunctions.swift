@@ -56,16 +56,22 @@ extension FunctionRegistry {
 
   private mutating func addRangeTests() {
     typealias Test = @Sendable (Value, Value) throws(SQLError) -> Bool
-    func ofSets(_ test: @escaping @Sendable (RangeSet, RangeSet) -> Bool) -> Test {
-      { (a, b) throws(SQLError) in test(try RangeSet(a), try RangeSet(b)) }
+    func ofHulls(_ test: @escaping @Sendable (RangeType, Span, Span) -> Bool) -> Test {
+      { (a, b) throws(SQLError) in
+        let left = try RangeView(a)
+        guard let first = try left.hull(), let second = try RangeView(b).hull() else { return false }
+        return test(left.type, first, second)
+      }
     }
     let tests: [(String, String?, Test)] = [
       ("&&", "&&", { (a, b) throws(SQLError) in try RangeView(a).overlaps(RangeView(b)) }),
       ("@>", "<@", { (a, b) throws(SQLError) in try RangeView(a).contains(RangeView(b)) }),
       ("<@", "@>", { (a, b) throws(SQLError) in try RangeView(b).contains(RangeView(a)) }),
-      ("<<", ">>", ofSets { $0.isBefore($1) }), (">>", "<<", ofSets { $1.isBefore($0) }),
-      ("&<", nil, ofSets { $0.endsWithin($1) }), ("&>", nil, ofSets { $0.beginsWithin($1) }),
-      ("-|-", "-|-", ofSets { $0.touches($1) }),
+      ("<<", ">>", ofHulls { $0.compare($1.upper, $2.lower) < 0 }),
+      (">>", "<<", ofHulls { $0.compare($2.upper, $1.lower) < 0 }),
+      ("&<", nil, ofHulls { $0.compare($1.upper, $2.upper) <= 0 }),
+      ("&>", nil, ofHulls { $0.compare($1.lower, $2.lower) >= 0 }),
+      ("-|-", "-|-", ofHulls { $0.touch($1.upper, $2.lower) || $0.touch($2.upper, $1.lower) }),
     ]
     let kinds: [TypeID] = [.anyrange, .anymultirange]
     for (name, commutator, test) in tests {
@@ -111,8 +117,8 @@ extension FunctionRegistry {
       return RangeSet.range(both.hull, both.type, c.arena)
     }
     scalar("range_merge", [.anymultirange], .anyrange) { (a, c) throws(SQLError) in
-      let set = try RangeSet(a[0])
-      return RangeSet.range(set.hull, set.type, c.arena)
+      let set = try RangeView(a[0])
+      return RangeSet.range(try set.hull(), set.type, c.arena)
     }
     scalar("multirange", [.anyrange], .anymultirange) { (a, c) throws(SQLError) in
       try RangeSet(a[0]).multirange(c.arena)

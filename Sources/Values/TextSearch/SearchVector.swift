@@ -93,19 +93,24 @@ package struct SearchVector {
     (0..<count).map { SearchLexeme(text: text($0), places: Array(places($0))) }
   }
 
+  private var sizeInPostgreSQL: Int {
+    (0..<count).reduce(4 * count) { Self.storedEnd(textEnd: $0 + text($1).count, places: places($1).count) }
+  }
+
   /// PostgreSQL's order: it begins with the size in memory, which is why it sorts nothing that a person would see.
   static func compare(_ a: Bytes, _ b: Bytes) -> Int {
+    if a.equals(b) { return 0 }
     guard let x = try? SearchVector(Value(a)), let y = try? SearchVector(Value(b)) else { return a.compare(b) }
-    let (first, second) = (x.lexemes, y.lexemes)
-    let sizes = (SearchVector.storedBytes(first) + 4 * x.count, SearchVector.storedBytes(second) + 4 * y.count)
+    let sizes = (x.sizeInPostgreSQL, y.sizeInPostgreSQL)
     if sizes.0 != sizes.1 { return sizes.0 < sizes.1 ? -1 : 1 }
     if x.count != y.count { return x.count < y.count ? -1 : 1 }
-    for (p, q) in zip(first, second) {
-      if p.places.isEmpty != q.places.isEmpty { return p.places.isEmpty ? 1 : -1 }
-      let order = p.text.compare(q.text)
+    for index in 0..<x.count {
+      let (p, q) = (x.places(index), y.places(index))
+      if p.isEmpty != q.isEmpty { return p.isEmpty ? 1 : -1 }
+      let order = x.text(index).compare(y.text(index))
       if order != 0 { return order }
-      if p.places.count != q.places.count { return p.places.count > q.places.count ? -1 : 1 }
-      for (one, other) in zip(p.places, q.places) where one != other { return one > other ? -1 : 1 }
+      if p.count != q.count { return p.count > q.count ? -1 : 1 }
+      for (one, other) in zip(p, q) where one != other { return one > other ? -1 : 1 }
     }
     return 0
   }
@@ -129,10 +134,11 @@ struct SearchPlaces: RandomAccessCollection {
 extension SearchVector {
   /// The bytes that PostgreSQL needs for the texts and places, by which it bounds a vector.
   static func storedBytes(_ lexemes: [SearchLexeme]) -> Int {
-    lexemes.reduce(0) { size, lexeme in
-      let end = size + lexeme.text.count
-      return lexeme.places.isEmpty ? end : (end + 1) & ~1 + 2 + 2 * lexeme.places.count
-    }
+    lexemes.reduce(0) { storedEnd(textEnd: $0 + $1.text.count, places: $1.places.count) }
+  }
+
+  private static func storedEnd(textEnd end: Int, places: Int) -> Int {
+    places == 0 ? end : (end + 1) & ~1 + 2 + 2 * places
   }
 
   /// The vector of lexemes that are in order, each once.

@@ -240,25 +240,6 @@ struct RangeSet {
   var first: RangeEnd? { spans.first?.lower }
   var last: RangeEnd? { spans.last?.upper }
 
-  func isBefore(_ other: RangeSet) -> Bool {
-    guard let last, let first = other.first else { return false }
-    return type.compare(last, first) < 0
-  }
-  /// Whether this ends no later.
-  func endsWithin(_ other: RangeSet) -> Bool {
-    guard let last, let end = other.last else { return false }
-    return type.compare(last, end) <= 0
-  }
-  /// Whether this begins no earlier.
-  func beginsWithin(_ other: RangeSet) -> Bool {
-    guard let first, let begin = other.first else { return false }
-    return type.compare(first, begin) >= 0
-  }
-  func touches(_ other: RangeSet) -> Bool {
-    guard let first, let last, let begin = other.first, let end = other.last else { return false }
-    return type.touch(last, begin) || type.touch(end, first)
-  }
-
   // MARK: Sets from sets
 
   /// Spans in any order, as the set that they make.
@@ -319,16 +300,17 @@ struct RangeSet {
 
   /// The order of ranges: the empty one first, then by the lower ends, then by the upper ones.
   static func compare(_ a: Bytes, _ b: Bytes) -> Int {
-    guard let x = try? RangeSet(Value(a)), let y = try? RangeSet(Value(b)) else { return a.compare(b) }
-    guard let p = x.spans.first, let q = y.spans.first else { return x.spans.count - y.spans.count }
+    guard let x = try? RangeView(Value(a)), let y = try? RangeView(Value(b)) else { return a.compare(b) }
+    guard let p = x.single, let q = y.single else { return x.count - y.count }
     let lower = x.type.compare(p.lower, q.lower)
     return lower != 0 ? lower : x.type.compare(p.upper, q.upper)
   }
 
   static func hash(_ bytes: Bytes) -> UInt64 {
-    guard let set = try? RangeSet(Value(bytes)) else { return ValueOrder.hash(bytes) }
+    guard let set = try? RangeView(Value(bytes)) else { return ValueOrder.hash(bytes) }
     var hash: UInt64 = 7
-    for end in set.hull.map({ [$0.lower, $0.upper] }) ?? [] {
+    guard let span = try? set.hull() else { return hash }
+    for end in [span.lower, span.upper] {
       let value = end.isInfinite ? 1 : set.type.order.hash(end.value)
       hash = ValueOrder.mix(hash &* 31 &+ value &* 2 &+ (end.isInclusive ? 1 : 0))
     }

@@ -4,7 +4,8 @@ internal import Syntax
 struct RangeView {
   let type: RangeType
   let count: Int
-  private var single: Span?
+  /// Of a range that is not empty.
+  private(set) var single: Span?
   private var list: ArrayView?
 
   init(_ value: Value) throws(SQLError) {
@@ -27,6 +28,11 @@ struct RangeView {
   /// Its lowest or highest end; nil if it is empty.
   func end(isLower: Bool) throws(SQLError) -> RangeEnd? {
     count == 0 ? nil : try isLower ? span(0).lower : span(count - 1).upper
+  }
+
+  /// The smallest span that holds all.
+  func hull() throws(SQLError) -> Span? {
+    list == nil || count == 0 ? single : try Span(lower: span(0).lower, upper: span(count - 1).upper)
   }
 
   func contains(_ value: Value) throws(SQLError) -> Bool {

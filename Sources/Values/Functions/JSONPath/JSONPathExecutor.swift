@@ -108,7 +108,8 @@ struct JSONPathExecutor {
 
   // MARK: Items
 
-  /// - Parameter onlyExistence: whether nobody looks at the items: a sign passes over what is no number then.
+  /// - Parameter onlyExistence: whether nobody looks at the items: one is enough then, and a sign passes over what is no
+  ///   number.
   private mutating func items(
     _ expression: JSONPath.Expression, _ current: JSONItem, onlyExistence: Bool = false
   ) throws(SQLError) {
@@ -143,7 +144,10 @@ struct JSONPathExecutor {
         ignoresStructure = outer
         drop(bases)
       }
-      for index in bases { try self.step(step, found[index], opens: isLax) }
+      for index in bases {
+        try self.step(step, found[index], opens: isLax)
+        if onlyExistence, found.count > bases.upperBound { break }
+      }
     case .arithmetic(let kind, let left, let right): add(try arithmetic(kind, left, right, current))
     case .signed(let negative, let inner):
       let operands = try operand(inner, current, opens: isLax)
