@@ -140,7 +140,7 @@ extension Binder {
     var produced: SlotSet = []
     var used: SlotSet = []
     query.plan.forEachNode { node in
-      produced.formUnion(node.ownSlots)
+      if case .scan = node { produced.formUnion(node.slots) } else { produced.formUnion(node.ownSlots) }
       for expression in node.expressions { collectSlots(expression, &used) }
       if case .common(let id, _, _) = node { used.formUnion(freeSlots(ofCommonTable: id)) }
     }

@@ -230,6 +230,8 @@ package final class TableDescriptor: Sendable {
   package let primaryIndex: IndexDescriptor?
   /// All other indexes, oldest first.
   package let secondaryIndexes: [IndexDescriptor]
+  /// The primary one, and then those.
+  package let indexes: [IndexDescriptor]
   /// How rows are encoded.
   package let layout: RowLayout
   /// The columns that are not dropped.
@@ -258,6 +260,7 @@ package final class TableDescriptor: Sendable {
     bound = record.bound
     primaryIndex = indexes.first { $0.isPrimary }
     secondaryIndexes = indexes.filter { !$0.isPrimary }.sorted { $0.id < $1.id }
+    self.indexes = (primaryIndex.map { [$0] } ?? []) + secondaryIndexes
     layout = RowLayout(types: record.columns.map(\.type), missing: record.columns.map(\.missing))
     live = record.columns.filter { !$0.isDropped }
     livePlaces = live.map(\.place)
@@ -275,7 +278,6 @@ package final class TableDescriptor: Sendable {
   }
   package func column(named name: String) -> ColumnDescriptor? { live.first { $0.name == name } }
   package func column(_ number: Int) -> ColumnDescriptor { columns[number - 1] }
-  package var indexes: [IndexDescriptor] { (primaryIndex.map { [$0] } ?? []) + secondaryIndexes }
   /// The column numbers of the primary key; empty if there is none.
   package var primaryKeyColumns: [Int] { primaryIndex?.keys.compactMap(\.column) ?? [] }
 }

@@ -74,6 +74,9 @@ final class HashJoinSource: EvaluatingSource {
     super.init(state)
   }
 
+  /// Once it is open: whether rows come partition by partition, and not in the order of the side that is not kept.
+  var hasSpilled: Bool { spill != nil }
+
   func spareRows(by keys: [JoinKey]) { (maySpareRows, joinKeys) = (true, keys) }
 
   override func open() throws(SQLError) {

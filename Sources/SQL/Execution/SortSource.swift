@@ -76,8 +76,10 @@ final class SortSource: EvaluatingSource {
   private var runs: SpilledRuns?
   private var isFilled = false
   private var isOver = false
-  /// Parts are not ended before they have so many rows: sorting some small groups together costs no more.
-  private static let leastRows = 32
+  private var sortedCount = 0
+  /// Parts are not ended before they have so many rows: sorting some small groups together costs no more. The first ones are
+  /// short, since a LIMIT may want no others.
+  private var leastRows: Int { min(32, 1 + sortedCount / 4) }
 
   init(
     _ state: ExecutionState, _ input: RowSource, _ keys: [SortKey], _ saved: [FrameSlot], presorted: Int = 0
@@ -91,11 +93,16 @@ final class SortSource: EvaluatingSource {
     super.init(state)
   }
   override func open() throws(SQLError) {
+    beginSorting()
+    try input.open()
+  }
+
+  /// Opens it where its input is open already.
+  func beginSorting() {
     refresh()
     waiting.removeAll()
     (isFilled, isOver) = (false, false)
-    (report, parts) = (nil, 0)
-    try input.open()
+    (report, parts, sortedCount) = (nil, 0, 0)
   }
 
   private func fill() throws(SQLError) {
@@ -111,7 +118,7 @@ final class SortSource: EvaluatingSource {
       arena.reset()
       unsafe try layout.append(store, frame, saved, &context)
       try tick()
-      if presorted > 0, store.count > SortSource.leastRows, beginsPart() {
+      if presorted > 0, store.count > leastRows, beginsPart() {
         waiting.removeAll()
         move(store.count - 1, of: store, to: waiting)
         store.dropLast()
@@ -124,7 +131,8 @@ final class SortSource: EvaluatingSource {
     }
     if isOver { finish(input) }
     if runs == nil {
-      order = try layout.sorted(store)
+      order = store.count == 1 ? [0] : try layout.sorted(store)
+      sortedCount += store.count
     } else {
       if store.count > 0 { try spill() }
       try runs!.begin()

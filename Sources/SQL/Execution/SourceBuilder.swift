@@ -85,7 +85,9 @@ struct SourceBuilder {
         state, kind, try probing.build(probe), try source(of: kept, 1), keys, condition, buildSlots, probeSlots,
         isSteady: kept.isSteady)
       if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
-      return join
+      guard let order = node.keptOrder else { return join }
+      let saved = kind == .semi || kind == .anti ? probeSlots : probeSlots + buildSlots
+      return try OrderedJoinSource(join, order, saved: saved)
     case .mergeJoin(let plan, let left, let right):
       return try MergeJoinSource(state, plan, try source(of: left), try source(of: right, 1))
     case .materialize(let input, let slots, let isUnderJoin):

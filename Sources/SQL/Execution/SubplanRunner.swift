@@ -71,6 +71,7 @@ final class SubplanRunner {
   private func prepare() throws(SQLError) -> RowSource {
     evaluator.refresh()
     if let source { return source }
+    guard planned.hasPlan else { throw SQLError(.internalError, "a subquery that is planned as a join was asked") }
     var built = try build(planned.plan)
     if let plan = planned.memoize { built = MemoizeSource(state, built, plan) }
     columns = try compile(planned.columns)

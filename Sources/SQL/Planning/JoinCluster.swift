@@ -123,6 +123,23 @@ struct JoinCluster {
     return true
   }
 
+  /// `line.item = item.id AND line.item IN (…)` is asked of each item, before its lines multiply it.
+  mutating func moveSemiJoins(toKeys isKey: (TypedExpression) -> Bool) {
+    for index in leaves.indices where leaves[index].kind == .semi && leaves[index].on.count == 1 {
+      guard leaves[index].on[0].comparison?.0 == .equal, case .call(let equality, var sides) = leaves[index].on[0].node
+      else { continue }
+      for (place, side) in sides.enumerated() where side.isColumn && !isKey(side) {
+        let equal = classes.first { $0.members.contains { $0.column.isSame(as: side) } }?.members ?? []
+        let key = equal.first { member in
+          guard case .scan = leaves[member.leaf].plan else { return false }
+          return member.column.type.id == side.type.id && isKey(member.column)
+        }
+        if let key { sides[place] = key.column }
+      }
+      leaves[index].on[0].node = .call(equality, sides)
+    }
+  }
+
   /// Whether two expressions over one part have equal values in all its rows.
   func areEqual(_ a: TypedExpression, _ b: TypedExpression) -> Bool {
     let pair = [a.withoutRelabel, b.withoutRelabel]

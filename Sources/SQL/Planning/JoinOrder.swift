@@ -180,12 +180,15 @@ package struct JoinOrder {
     for first in free.sorted(by: { relations[$0].rows < relations[$1].rows }) where left > 0 {
       left -= 1
       guard !mustStop() else { return nil }
-      guard let line = line(from: first), let tree = cheapest(line) else { continue }
+      guard let line = line(from: first), let tree = cheapest(line, atMost: found?.cost ?? cost(along: line)) else {
+        continue
+      }
       if found == nil || tree.cost < found!.cost { found = (tree.tree, tree.cost, first) }
     }
     guard let found else { return nil }
-    if relations.count > 3, found.cost > Self.costWorthRanking,
-      let ranked = line(from: found.first, byRank: true).flatMap(cheapest), ranked.cost < found.cost
+    if relations.count > (waiting == 0 ? 3 : 2), found.cost > Self.costWorthRanking,
+      let ranked = line(from: found.first, byRank: true).flatMap({ cheapest($0, atMost: found.cost) }),
+      ranked.cost < found.cost
     {
       return ranked
     }
@@ -216,19 +219,30 @@ package struct JoinOrder {
   /// The rows that joining a relation adds, for each unit of its cost (Ibaraki and Kameda, 1984).
   private func rank(of relation: Int, behind set: RelationSet) -> Double {
     let (before, after) = (rows(set), rows(set | bit(relation)))
-    let own = Part(set: bit(relation), rows: relations[relation].rows, cost: relations[relation].cost)
-    return (after - before) / max(cost(Part(set: set, rows: before, cost: 0), own, after), 1)
+    return (after - before) / max(cost(Part(set: set, rows: before, cost: 0), part(relation), after), 1)
+  }
+
+  private func part(_ relation: Int) -> Part {
+    Part(set: bit(relation), rows: relations[relation].rows, cost: relations[relation].cost)
+  }
+
+  /// Of joining one after the other.
+  private func cost(along line: [Int]) -> Double {
+    line.dropFirst().reduce(part(line[0])) { before, next in
+      let set = before.set | bit(next)
+      let rows = rows(set)
+      return Part(set: set, rows: rows, cost: cost(before, part(next), rows))
+    }.cost
   }
 
   /// Dynamic programming over the intervals of `line`.
-  private func cheapest(_ line: [Int]) -> (tree: Tree, cost: Double)? {
+  ///
+  /// - Parameter bound: what some tree is known to cost. Those that cost more may seem dearer than they are.
+  private func cheapest(_ line: [Int], atMost bound: Double) -> (tree: Tree, cost: Double)? {
     let count = line.count
     // parts[start * count + length - 1]
     var parts = [Part?](repeating: nil, count: count * count)
-    for (start, relation) in line.enumerated() {
-      parts[start * count] = Part(
-        set: bit(relation), rows: relations[relation].rows, cost: relations[relation].cost)
-    }
+    for (start, relation) in line.enumerated() { parts[start * count] = part(relation) }
     for length in 2...count {
       guard !mustStop() else { return nil }
       for start in 0...(count - length) {
@@ -242,7 +256,7 @@ package struct JoinOrder {
           guard areConnected(left.set, right.set) || start == 0 && split == length - 1 else { continue }
           guard isAllowed(left.set, right.set) else { continue }
           if rows < 0 { rows = self.rows(left.set | right.set) }
-          let cost = cost(left, right, rows)
+          let cost = cost(left, right, rows, atMost: min(bound, best?.cost ?? bound))
           if best == nil || cost < best!.cost {
             best = Part(set: left.set | right.set, rows: rows, cost: cost, split: split)
           }
@@ -269,17 +283,20 @@ package struct JoinOrder {
     return (isWhole(a) || waitsOnly(a, for: b)) && (isWhole(b) || waitsOnly(b, for: a))
   }
 
-  private func isHashed(_ a: RelationSet, _ b: RelationSet) -> Bool {
+  func isHashed(_ a: RelationSet, _ b: RelationSet) -> Bool {
     if classes.contains(where: { $0.relations & a != 0 && $0.relations & b != 0 }) { return true }
     return conditions.contains {
       $0.isEquality && $0.relations & ~(a | b) == 0 && $0.relations & a != 0 && $0.relations & b != 0
     }
   }
 
-  private func cost(_ a: Part, _ b: Part, _ rows: Double) -> Double {
+  /// Planning a lookup takes longer than all else here, so none is asked for whose outer side alone costs too much.
+  private func cost(_ a: Part, _ b: Part, _ rows: Double, atMost bound: Double = .infinity) -> Double {
     var best = Double.infinity
     let isHashed = isHashed(a.set, b.set)
-    for (outer, inner) in [(a, b), (b, a)] {
+    for turn in 0..<2 {
+      let (outer, inner) = (turn == 0) == (a.cost <= b.cost) ? (a, b) : (b, a)
+      if outer.cost > min(best, bound) { break }
       let isSingle = inner.set.nonzeroBitCount == 1
       let relation = inner.set.trailingZeroBitCount
       if waitsOnly(outer.set, for: inner.set) {

@@ -52,14 +52,9 @@ final class JoinPlanner {
     for case let chosen? in chosenKeys { bases[chosen.leaf].rows = chosen.count }
     order.classes = zip(cluster.classes, chosenKeys).map(size)
     for (index, condition) in cluster.conditions.enumerated() {
-      // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
-      let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
-      let before = nearby.filter { $0.relations == condition.relations }.map(\.expression)
-      let known = planner.selectivity(together: before)
-      let together = planner.selectivity(together: before + [condition.expression])
       order.conditions.append(
         JoinOrder.Condition(
-          relations: condition.relations, selectivity: beyondParts(condition.expression, together / max(known, 1e-9)),
+          relations: condition.relations, selectivity: selectivity(ofCondition: index),
           isEquality: condition.expression.anyComparison?.0 == .equal))
     }
     for index in cluster.leaves.indices { addRelation(index) }
@@ -73,11 +68,40 @@ final class JoinPlanner {
 
   // MARK: Sizes
 
-  /// What a condition with a certain selectivity leaves of the rows that the relations' own conditions let through.
-  private func beyondParts(_ condition: TypedExpression, _ selectivity: Double) -> Double {
-    cluster.leaves.reduce(selectivity) { rest, leaf in
-      guard leaf.kind == .inner, let part = planner.impliedPart(condition, leaf.slots) else { return rest }
-      return min(1, rest / max(planner.selectivity(part), 0.0001))
+  /// What a condition leaves of the rows that the relations' own conditions let through.
+  private func selectivity(ofCondition index: Int) -> Double {
+    let condition = cluster.conditions[index]
+    if condition.expression.anyComparison != nil {
+      // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
+      let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
+      let before = nearby.filter { $0.relations == condition.relations }.map(\.expression)
+      return planner.selectivity(together: before + [condition.expression])
+        / max(planner.selectivity(together: before), 1e-9)
+    }
+    return cluster.leaves.reduce(share(condition.expression)) { rest, leaf in
+      guard leaf.kind == .inner, let part = planner.impliedPart(condition.expression, leaf.slots) else { return rest }
+      return min(1, rest / max(share(part), 0.0001))
+    }
+  }
+
+  /// The fraction of joined rows that satisfy a condition: by samples as far as its parts read one table each.
+  private func share(_ condition: TypedExpression) -> Double {
+    guard !planner.mustStop(after: 256), cluster.conditions.count <= 64 else { return planner.selectivity(condition) }
+    if let index = single(cluster.relations(planner.slots(condition))) {
+      let leaf = cluster.leaves[index]
+      let own = leaf.plan.scannedTable.map { planner.fraction([condition], of: $0) } ?? planner.selectivity(condition)
+      guard leaf.kind == .left, condition.contains({ if case .isNull(_, false) = $0.node { true } else { false } }),
+        !condition.rejectsNulls(leaf.slots)
+      else { return own }
+      // It asks for the rows without a partner.
+      let (covered, matches) = partners(leaf, bases[index])
+      let alone = (1 - covered * min(1, matches)) / max(1, covered * matches)
+      return max(alone + (1 - alone) * own, 0.01)
+    }
+    switch condition.node {
+    case .or(let arms) where arms.count <= 16: return 1 - arms.reduce(1) { $0 * (1 - share($1)) }
+    case .and(let parts) where parts.count <= 16: return parts.reduce(1) { $0 * share($1) }
+    default: return planner.selectivity(condition)
     }
   }
 
@@ -137,6 +161,16 @@ final class JoinPlanner {
 
   /// What an outer, semi or anti join makes of the rows of its left side.
   private func factor(_ leaf: JoinLeaf, _ base: PlanNode) -> Double {
+    let (covered, matches) = partners(leaf, base)
+    switch leaf.kind {
+    case .semi: return max(0.001, covered * min(1, matches))
+    case .anti: return max(0.05, 1 - covered * min(1, matches))
+    default: return max(1, covered * matches)
+    }
+  }
+
+  /// The fraction of the left side's rows whose keys such a join finds, and how many partners each of those has.
+  private func partners(_ leaf: JoinLeaf, _ base: PlanNode) -> (covered: Double, matches: Double) {
     var covered = 1.0
     var partners = max(base.rows, 0.001)
     var others: [TypedExpression] = []
@@ -147,16 +181,15 @@ final class JoinPlanner {
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
       let kept = min(planner.distinctValues(inner) ?? base.rows, max(base.rows, 1))
-      let asked = planner.distinctValues(outer)
-      covered *= asked.map { min(1, kept / max($0, 1)) } ?? 0.5
+      if let asked = planner.distinctValues(outer) {
+        covered *= min(1, kept / max(asked, 1))
+      } else {
+        let rows = single(cluster.relations(planner.slots(outer))).map { bases[$0].rows } ?? 1
+        covered *= min(0.5, kept / max(1, min(rows, 200)))
+      }
       partners /= max(kept, 1)
     }
-    let matches = max(partners, leaf.on.count > others.count ? 1 : 0) * planner.selectivity(together: others)
-    switch leaf.kind {
-    case .semi: return max(0.001, covered * min(1, matches))
-    case .anti: return max(0.05, 1 - covered * min(1, matches))
-    default: return max(1, covered * matches)
-    }
+    return (covered, max(partners, leaf.on.count > others.count ? 1 : 0) * planner.selectivity(together: others))
   }
 
   // MARK: The whole
@@ -218,74 +251,123 @@ final class JoinPlanner {
 
   // MARK: Rows in order
 
-  /// One relation is read in the wanted order, and the others are looked up or merged with it: so a page of a list costs no
-  /// more than its rows. Nil where that is not possible, or not cheaper than to sort.
+  /// One relation is read or sorted in the wanted order, and the others are joined to it so that the order stays: a page of a
+  /// list then costs no more than its rows. Nil where that is not possible, or not cheaper than to sort all.
   private func inOrder(_ wanted: [SortKey], _ limit: Double?, otherwise: PlanNode) -> Part? {
     guard !wanted.isEmpty || limit != nil else { return nil }
-    let found = cluster.leaves.indices.compactMap { index -> (part: Part, cost: Double)? in
-      guard order.relations[index].requires == 0 else { return nil }
-      return inOrder(from: index, wanted, limit, otherwise: otherwise)
+    let rows = max(otherwise.rows, 2)
+    var toBeat = otherwise.cost + rows * min(rows, limit ?? .infinity).logarithm * Planner.Cost.compare
+    if wanted.isEmpty {
+      toBeat = otherwise.cost(of: limit)
+      guard toBeat > Planner.Cost.leastRows else { return nil }
     }
-    return found.min { $0.cost < $1.cost }?.part
+    // The rows that are wanted may come late: what is sure goes before what is a little cheaper.
+    toBeat /= 1.5
+    var best: Part?
+    for index in cluster.leaves.indices where order.relations[index].requires == 0 {
+      let taken = limit.map { min(1, $0 / max(otherwise.rows, 1)) }
+      if let found = inOrder(from: index, wanted, taken: taken, toBeat: toBeat) { (best, toBeat) = found }
+    }
+    return best
   }
 
-  private func inOrder(
-    from first: Int, _ wanted: [SortKey], _ limit: Double?, otherwise: PlanNode
-  ) -> (part: Part, cost: Double)? {
-    let leaf = cluster.leaves[first]
+  /// - Parameter taken: the fraction of the rows that will be read, if that is known.
+  private func inOrder(from first: Int, _ wanted: [SortKey], taken: Double?, toBeat: Double) -> (Part, cost: Double)? {
     // The first keys are enough: rows that are equal in those are sorted together.
-    let own = Array(wanted.prefix { planner.slots($0.expression).isSubset(of: leaf.slots) })
+    let own = Array(wanted.prefix { planner.slots($0.expression).isSubset(of: cluster.leaves[first].slots) })
     guard wanted.isEmpty || !own.isEmpty else { return nil }
-    var found = part(
-      first,
-      planner.plan(
-        leaf.plan, needed: cluster.needed(behind: bit(first)), filters: leaf.filters, wanted: own, limit: limit))
+    var found = part(first, leading(first, in: own, taken: taken, toBeat: toBeat))
     let shared = Planner.shared(found.node.order, wanted)
-    guard shared == wanted.count || shared > 0 && limit != nil else { return nil }
-    let groups = planner.groups(wanted.prefix(shared).map(\.expression), of: max(found.node.rows, 1))
-    var left = Set(cluster.leaves.indices).subtracting([first])
-    while !left.isEmpty {
-      let possible = left.filter { order.relations[$0].requires & ~found.set == 0 }
-      // What can only be merged comes last: a lookup may become possible by then.
-      let ranked = possible.map {
-        (lookup($0, from: found.set) != nil || isSmall($0) ? 0 : 1, order.rows(found.set | bit($0)), $0)
-      }
+    guard shared == wanted.count || shared > 0 && taken != nil else { return nil }
+    let keys = Array(wanted.prefix(shared))
+    let group = shared == wanted.count ? 0 : 1 / planner.groups(keys.map(\.expression), of: max(found.node.rows, 1))
+    let (firstRows, least) = (max(found.node.rows, 1), taken.map { min(1, $0 + group) })
+    var read = least
+    while case let cost = found.node.cost(ofFraction: read ?? 1), cost < toBeat {
+      if found.set.nonzeroBitCount == cluster.leaves.count { return (found, cost) }
       var next: Part?
-      for (_, _, relation) in ranked.sorted(by: <) where next == nil {
-        next = keepingOrder(of: found, relation, limit: limit)
-        if next != nil { left.remove(relation) }
+      for relation in candidates(behind: found.set) where next == nil {
+        next = keeping(keys, of: found, relation, taken: read)
       }
       guard let next else { return nil }
       found = next
+      guard let least, case let rows = max(next.node.rows, 1), rows < firstRows else { continue }
+      // One row has to get this far. The fewer do, the likelier they are misjudged, or lie together.
+      let doubt = min(4, (firstRows / rows).squareRoot().squareRoot())
+      read = min(1, max(read ?? 0, max(least, 1 / rows) * doubt))
     }
-    let rows = max(found.node.rows, 1)
-    let taken = min(1, (limit ?? rows) / rows + (shared < wanted.count ? 1 / groups : 0))
-    let cost = found.node.startup + (found.node.cost - found.node.startup) * taken
-    var sorting =
-      max(otherwise.rows, 2) * min(max(otherwise.rows, 2), limit ?? .infinity).logarithm * Planner.Cost.compare
-    if wanted.isEmpty { sorting = 0 }
-    // The rows that are wanted may come late: what is sure goes before what is a little cheaper.
-    return cost * 1.5 < otherwise.cost + sorting ? (found, cost) : nil
+    return nil
   }
 
-  private func keepingOrder(of a: Part, _ relation: Int, limit: Double?) -> Part? {
+  /// The relation that gives the order, by an index or sorted, if either is worth it.
+  private func leading(_ relation: Int, in keys: [SortKey], taken: Double?, toBeat: Double) -> PlanNode {
+    let (leaf, needed) = (cluster.leaves[relation], cluster.needed(behind: bit(relation)))
+    let node = planner.plan(
+      leaf.plan, needed: needed, filters: leaf.filters, wanted: keys,
+      limit: taken.map { max(1, $0 * bases[relation].rows) })
+    guard taken ?? 1 < 1, !keys.isEmpty, Planner.shared(node.order, keys) == 0, toBeat > Planner.Cost.leastRows,
+      canSort(by: keys, needed), isRepeatable
+    else { return node }
+    return planner.sorted(node, keys, saved: leaf.slots.intersection(needed))
+  }
+
+  private func canSort(by keys: [SortKey], _ needed: SlotSet) -> Bool {
+    // A key that is computed might fail for a row that no join lets through.
+    keys.allSatisfy { $0.expression.withoutRelabel.columnSlot.map(needed.contains) ?? false }
+  }
+
+  /// The relations that can be joined next, those first that leave the fewest rows. What is read whole comes last, if a lookup
+  /// may become possible by then.
+  private func candidates(behind set: RelationSet) -> [Int] {
+    let possible = cluster.leaves.indices.filter { set & bit($0) == 0 && order.relations[$0].requires & ~set == 0 }
+    guard possible.count > 1 else { return possible }
+    func isDue(_ relation: Int) -> Bool {
+      if isSmall(relation) || lookup(relation, from: set) != nil { return true }
+      guard order.isHashed(set, bit(relation)) else { return false }
+      return cluster.leaves[relation].kind != .inner || usable(relation, set) == usable(relation, ~bit(relation))
+    }
+    return possible.map { (isDue($0) ? 0 : 1, order.rows(set | bit($0)), $0) }.sorted(by: <).map(\.2)
+  }
+
+  private func keeping(_ keys: [SortKey], of a: Part, _ relation: Int, taken: Double?) -> Part? {
     let b = part(relation, bases[relation])
+    let limit = taken.map { $0 * max(order.rows(a.set | b.set), 1) }
     let join = join(a, b, limit: limit)
     var node = looked(a, b, join, taken: limit) ?? (isSmall(relation) ? tried(a, b, join) : nil)
     // A few lookups cost what they are expected to, wherever their rows lie.
-    if node == nil || a.node.rows * (limit ?? .infinity) >= Planner.Cost.leastRows * join.rows,
-      let merged = merged(a, with: relation, join, limit: limit),
-      merged.cost(of: limit) < node?.cost(of: limit) ?? .infinity
-    {
-      node = merged
+    if node == nil || a.node.rows * (taken ?? 1) >= Planner.Cost.leastRows {
+      let whole = node == nil || mayReadUnasked(relation) ? hashed(a, b, join, keeping: keys) : nil
+      for case let other? in [merged(a, with: relation, join, limit: limit), whole]
+      where other.cost(of: limit) < node?.cost(of: limit) ?? .infinity {
+        node = other
+      }
     }
     return node.map { part($0, of: join) }
+  }
+
+  /// Whether rows that no lookup asks for can bring neither an error nor a conflict.
+  private func mayReadUnasked(_ relation: Int) -> Bool {
+    guard case .scan = cluster.leaves[relation].plan, !planner.isSerializable else { return false }
+    return cluster.leaves[relation].filters.allSatisfy { filter in !filter.contains { !$0.isLeakproofStep } }
+  }
+
+  /// A hash join that gives its rows in an order of `a`: see `OrderedJoinSource`.
+  private func hashed(_ a: Part, _ b: Part, _ join: Join, keeping keys: [SortKey]) -> PlanNode? {
+    guard let relation = b.leaf, !cluster.leaves[relation].isLateral, canSort(by: keys, join.needed), isRepeatable,
+      planner.fitsMemory(b.node, b.slots.intersection(join.needed).sorted())
+    else { return nil }
+    var node = planner.joinedAsWhole(
+      join.kind, a.node, a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed,
+      keepsRight: true, isRepeatable: true)
+    guard case .hashJoin = node.kind else { return nil }
+    (node.order, node.keptOrder) = (keys, keys.isEmpty ? nil : keys)
+    return node
   }
 
   /// Whether all its rows can be tried with each row of the others.
   private func isSmall(_ relation: Int) -> Bool { bases[relation].rows <= 10 && !cluster.leaves[relation].isLateral }
 
-  /// Keeps the order of `a`, as a hash table that spills would not.
+  /// Every row with every other, in the order of `a`.
   private func tried(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
     let saved = b.slots.intersection(join.needed.union(planner.slots(join.conditions)))
     var node = planner.product(
@@ -337,24 +419,39 @@ final class JoinPlanner {
 
   private func makeLookup(_ relation: Int, by conditions: [TypedExpression], needed: SlotSet) -> PlanNode? {
     let leaf = cluster.leaves[relation]
-    if let found = planner.lookup(leaf.plan, needed: needed, filters: leaf.filters + conditions) {
-      return leaf.kind == .semi || leaf.kind == .anti ? Self.toFirstRow(found) : found
+    let (filters, asksForOne) = (leaf.filters + conditions, leaf.kind == .semi || leaf.kind == .anti)
+    func derived() -> PlanNode? {
+      let found = planner.lookup(derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: filters)
+      return asksForOne ? found.map { planner.thinned($0, of: leaf.plan, computed: filters) } : found
     }
-    if leaf.isLateral { return planner.filtered(bases[relation], conditions) }
-    guard !conditions.isEmpty else { return nil }
-    let filters = leaf.filters + conditions
-    let found = planner.lookup(derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: filters)
-    guard leaf.kind == .semi || leaf.kind == .anti else { return found }
-    return found.map { planner.thinned($0, of: leaf.plan, computed: filters) }
+    var found = planner.lookup(leaf.plan, needed: needed, filters: filters)
+    if let plain = found {
+      if planner.asksWholeSubquery(leaf.plan), let joined = derived(), joined.startup == 0,
+        joined.cost < plain.cost + max(plain.rows, 1) * 16 * Planner.Cost.seek
+      {
+        found = joined
+      }
+    } else if leaf.isLateral {
+      return planner.filtered(bases[relation], conditions)
+    } else if !conditions.isEmpty {
+      found = derived()
+    }
+    return asksForOne ? found.map(Self.toFirstRow) : found
   }
 
-  /// A lookup that ends with its first row. With a filter that may come late, or never.
+  /// A lookup that ends with its first row.
   private static func toFirstRow(_ node: PlanNode) -> PlanNode {
-    guard case .scan(let plan) = node.kind, plan.filter == nil, plan.entryFilter == nil, plan.path.listing == nil,
-      plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle), node.rows > 1
-    else { return node }
+    guard node.rows > 1 else { return node }
+    // With a filter it may come late, and for some keys never.
+    var fraction = 2 / node.rows + 1 / 32
+    if case .scan(let plan) = node.kind {
+      guard plan.path.listing == nil, plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle) else {
+        return node
+      }
+      if plan.filter == nil, plan.entryFilter == nil { fraction = 1 / node.rows }
+    }
     var first = node
-    first.cost = min(node.cost, Planner.Cost.seek + node.cost / node.rows)
+    first.cost = min(node.cost, Planner.Cost.seek + node.cost(ofFraction: fraction))
     return first
   }
 
@@ -418,11 +515,17 @@ final class JoinPlanner {
 
   private func cheapest(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
     var candidates: [PlanNode] = []
-    if let node = looked(a, b, join) { candidates.append(node) }
+    // No way is planned whose inputs alone cost more than another.
+    func mayWin(_ cost: Double) -> Bool { candidates.allSatisfy { cost < $0.cost } }
     let isLateral = b.leaf.map { cluster.leaves[$0].isLateral } ?? false
-    if join.kind == .inner, !isLateral, let node = looked(b, a, join) { candidates.append(node) }
-    if join.kind == .semi, let node = distinctFirst(a, b, join) { candidates.append(node) }
-    if !isLateral {
+    func fromRight() -> PlanNode? {
+      join.kind == .semi ? distinctFirst(a, b, join) : join.kind == .inner && !isLateral ? looked(b, a, join) : nil
+    }
+    let isRightFirst = b.node.cost < a.node.cost
+    if isRightFirst, let node = fromRight() { candidates.append(node) }
+    if mayWin(a.node.cost), let node = looked(a, b, join) { candidates.insert(node, at: 0) }
+    if !isRightFirst, mayWin(b.node.cost), let node = fromRight() { candidates.append(node) }
+    if !isLateral, mayWin(a.node.cost + b.node.cost) {
       candidates.append(
         planner.joinedAsWhole(
           join.kind, marked(a), a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed,
@@ -463,7 +566,7 @@ final class JoinPlanner {
 
   /// Whether `outer` asks for most of a table's rows, in the order of their keys: see `NeighbourRows`.
   private func walksTable(_ one: PlanNode, with outer: PlanNode) -> Bool {
-    guard planner.takesNeighbours, outer.rows > Planner.Cost.leastRows, case .scan(let plan) = one.kind,
+    guard !planner.isSerializable, outer.rows > Planner.Cost.leastRows, case .scan(let plan) = one.kind,
       plan.path.isPoint,
       plan.path.index == nil, plan.path.equal.count == 1, case .equal(let key) = plan.path.equal[0]
     else { return false }
@@ -516,7 +619,8 @@ final class JoinPlanner {
 
   /// A semi join from its right side: each different key finds its rows by an index.
   private func distinctFirst(_ a: Part, _ b: Part, _ join: Join) -> PlanNode? {
-    guard let relation = a.leaf, let waiting = b.leaf, let one = makeReversed(relation, waiting, needed: join.needed),
+    guard let relation = a.leaf, let waiting = b.leaf,
+      let one = join.above.isEmpty ? reversed(relation, waiting) : makeReversed(relation, waiting, needed: join.needed),
       let keys = distinctKeys(cluster.leaves[waiting], a.slots)
     else { return nil }
     let saved = planner.slots(keys).intersection(b.slots)

@@ -20,6 +20,8 @@ package struct PlanNode: Sendable {
   var isSteady = false
   /// Of a hash join: nobody can tell whether rows of the side that is not kept were computed, if they have no partner.
   var maySpareRows = false
+  /// Of a hash join: the order of the side that is not kept, in which it has to give its rows.
+  var keptOrder: [SortKey]?
   /// Of a nested loop.
   var fanOut: FanOut?
   /// Tells the nodes of one plan apart.
@@ -217,6 +219,8 @@ package struct PlannedSubquery: Sendable {
   package var isConstant: Bool
   /// It has become a join, and is not run by itself.
   package var isJoined: Bool
+  /// False where nothing can ask it then.
+  var hasPlan = true
   package var keys: Keys?
   var memoize: MemoizePlan?
   /// Those of which it reads the last round: what it keeps holds for one round only.

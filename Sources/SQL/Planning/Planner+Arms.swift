@@ -18,10 +18,20 @@ extension Planner {
   func read(
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
+    var node = cheapestWay(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    if !scan.isMember { node.cost += askingCost(filters, leaving: node.rows) }
+    return node
+  }
+
+  private func cheapestWay(
+    _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
+  ) -> PlanNode {
     var scan = scan
+    scan.guards.forEach(noteAsked)
     if !scan.guards.isEmpty, !scan.isMember { scan.guards = scan.guards.flatMap(parts(of:)) }
     let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
-    guard (scan.guards + filters).contains(where: { arms(of: $0, scan) != nil }) else { return one }
+    func hasArms(_ condition: TypedExpression) -> Bool { arms(of: condition, scan) != nil }
+    guard filters.contains(where: hasArms) || scan.guards.contains(where: hasArms) else { return one }
     var toBeat = one.cost
     func findsWords(_ filter: TypedExpression) -> Bool {
       arms(of: filter, scan) != nil && filter.contains(\.findsWords)
@@ -31,7 +41,7 @@ extension Planner {
     }
     if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
       // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
-      toBeat *= min(1, max(limit, 1) / max(one.rows, 1)) / 4
+      toBeat = one.startup + (toBeat - one.startup) * min(1, max(limit, 1) / max(one.rows, 1)) / 4
     }
     // Each arm tests the other filters, but for those that must see a row once: `pg_try_advisory_lock(id)`.
     let (below, above) = (filters.filter(mayRepeat), filters.filter { !mayRepeat($0) })

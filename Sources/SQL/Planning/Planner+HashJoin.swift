@@ -7,7 +7,7 @@ extension Planner {
   /// - Parameter isRepeatable: whether computing rows and conditions does nothing else.
   func joinedAsWhole(
     _ kind: JoinKind, _ left: PlanNode, _ leftSlots: SlotSet, _ right: PlanNode, _ rightSlots: SlotSet,
-    _ conditions: [TypedExpression], rows: Double, needed: SlotSet, isReadToEnd: Bool = true,
+    _ conditions: [TypedExpression], rows: Double, needed: SlotSet, isReadToEnd: Bool = true, keepsRight: Bool = false,
     isRepeatable: @autoclosure () -> Bool = false
   ) -> PlanNode {
     var keys: [HashKey] = []
@@ -35,6 +35,7 @@ extension Planner {
         left.isSteady ? slots(keys.map(\.probe)).sorted() + leftSaved : slots(keys.map(\.build)).sorted() + rightSaved
       if isWorthKeeping(left.isSteady ? left : right, saved) { keepsLeft = left.isSteady }
     }
+    if keepsRight { keepsLeft = false }
     var (kept, other) = keepsLeft ? (left, right) : (right, left)
     if keepsLeft, kind != .inner { kept.isSteady = false }
     let (keptSaved, otherSaved) = keepsLeft ? (leftSaved, rightSaved) : (rightSaved, leftSaved)
@@ -54,7 +55,7 @@ extension Planner {
     var node = PlanNode(
       .hashJoin(
         way, probe: other, build: kept, keys: keys, condition: residual, buildSlots: keptSaved, probeSlots: otherSaved),
-      rows: rows, startup: kept.cost + kept.rows * Cost.hashBuild, cost: cost + joining)
+      rows: rows, startup: other.startup + kept.cost + kept.rows * Cost.hashBuild, cost: cost + joining)
     node.maySpareRows = !way.givesLoneLeftRows && other.cost >= Cost.leastRows && isRepeatable()
     return node
   }

@@ -11,10 +11,14 @@ extension Planner {
     of index: IndexDescriptor?, _ scan: TableScan, _ conditions: [TypedExpression]
   ) -> [TypedExpression]? {
     guard index?.isSearchable != false else { return nil }
-    guard let predicate = index?.predicate else { return [] }
-    guard let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) else { return nil }
-    let parts = parts(of: bound.shifted(by: scan.base))
-    return parts.allSatisfy { follows($0, from: conditions) } ? parts : nil
+    guard let predicate = index?.predicate, let id = index?.id else { return [] }
+    var known = indexPredicates.suffix(64).last { $0.index == id && $0.base == scan.base }?.parts
+    if known == nil, let bound = try? binder.rowCondition(predicate.tree, scan.table, .indexPredicate) {
+      let parts = parts(of: bound.shifted(by: scan.base))
+      indexPredicates.append((id, scan.base, parts))
+      known = parts
+    }
+    return known?.allSatisfy { follows($0, from: conditions) } == true ? known : nil
   }
 
   /// Whether a check is false for every row that satisfies the conditions, so that the table has none of them.

@@ -32,7 +32,8 @@ extension Planner {
         if let part = impliedPart(condition, leaf.slots) { conditions.append(part) }
       }
     }
-    let cluster = JoinCluster(leaves, conditions, needed: needed) { [unowned self] in self.slots($0) }
+    var cluster = JoinCluster(leaves, conditions, needed: needed) { [unowned self] in self.slots($0) }
+    cluster.moveSemiJoins(toKeys: isKey)
     return JoinPlanner(self, cluster).plan(wanted: wanted, limit: limit)
   }
 
@@ -117,7 +118,11 @@ extension Planner {
         flattenSide(right, &leaves, &conditions, isDeep)
       } else {
         let anchor = leaves.count
+        // What a semi join compares holds of all its rows, though it is tested nowhere else.
+        let implied = conditions.count..<conditions.count + (kind == .semi ? parts.count : 0)
+        conditions += parts.prefix(implied.count)
         flattenSide(left, &leaves, &conditions, isDeep)
+        conditions.removeSubrange(implied)
         // As a filter of the right side, an EXISTS or IN can become a join there.
         let (own, on) = split(
           parts, acrossRows: { $0.isSubquery && !slots($0).isEmpty && slots($0).isSubset(of: rightSlots) })

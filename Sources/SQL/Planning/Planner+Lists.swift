@@ -27,7 +27,7 @@ extension Planner {
     else { return }
     // Lists are read ahead, which under LIMIT would be conflicts without a reason. And lookups by one index can turn to hashing.
     guard
-      !items.isEmpty || (takesNeighbours || !isLimited) && slots(request.conditions).isSubset(of: request.scan.slots)
+      !items.isEmpty || (!isSerializable || !isLimited) && slots(request.conditions).isSubset(of: request.scan.slots)
     else { return }
     let lists = all.filter { !$0.index.isPrimary } + indexes.compactMap { keyList($0, request) }
     if let combined = combination(of: lists, items: all, request), combined.cost < 0.8 * toBeat {
@@ -43,7 +43,7 @@ extension Planner {
       let known = chosen.flatMap(\.sought)
       // How many entries would have to be gathered must not be a guess.
       guard !list.sought.allSatisfy(known.has), list.isKnown || list.item?.hasIntervals != true,
-        takesNeighbours || chosen.isEmpty || list.isOrdered || list.item != nil
+        !isSerializable || chosen.isEmpty || list.isOrdered || list.item != nil
       else { continue }
       let path = listPath(chosen + [list], of: items, request)
       guard path.cost < best?.cost ?? .infinity else { continue }

@@ -24,10 +24,6 @@ extension Planner {
       let node = plan(right, needed: needed, filters: filters)
       return isLookup(node) ? node : nil
     case .filter(let input, let condition) where !condition.callsVolatile:
-      _ = condition.contains { part in
-        if case .subplan(let id, _, _) = part.node { askedSubqueries.insert(id) }
-        return false
-      }
       return lookup(input, needed: needed, filters: filters + parts(of: condition))
     case .project(let input, let items):
       let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
@@ -82,7 +78,21 @@ extension Planner {
     }
   }
 
-  /// The same of joins, groups and whatever else a view or subquery is made of: the conditions go down into it as far as they
+  /// Whether a lookup would test `x IN (SELECT …)` by computing all rows of the subquery, where a join could search for one.
+  func asksWholeSubquery(_ rows: LogicalPlan) -> Bool {
+    switch rows {
+    case .project(let input, _): return !joinedSubqueries.isEmpty && asksWholeSubquery(input)
+    case .filter(let input, let condition) where !joinedSubqueries.isEmpty:
+      return asksWholeSubquery(input)
+        || condition.conjuncts.contains { part in
+          guard case .subplan(let id, _, _) = part.node else { return false }
+          return joinedSubqueries.contains(id) && binder.subqueries[id].outer.isEmpty
+        }
+    default: return false
+    }
+  }
+
+  /// A lookup in joins, groups and whatever else a view or subquery is made of: the conditions go down into it as far as they
   /// can. Nil where that spares little.
   ///
   /// - Parameter whole: what reading all of it costs.
@@ -90,8 +100,8 @@ extension Planner {
     -> PlanNode?
   {
     // It is planned again for each way to reach it, and so is what lies within.
-    guard whole > 10 * Cost.leastRows, lookupDepth < 2 || deepLookupsLeft > 0, right.scannedTable == nil,
-      right.isRepeatable
+    guard whole > 10 * Cost.leastRows, lookupDepth < 2 || deepLookupsLeft > 0,
+      right.scannedTable == nil || asksWholeSubquery(right), right.isRepeatable
     else {
       return nil
     }

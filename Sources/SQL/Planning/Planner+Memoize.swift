@@ -122,7 +122,7 @@ extension Planner {
     side.cost > 2 * Cost.leastRows && fitsMemory(side, saved)
   }
 
-  private func fitsMemory(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
+  func fitsMemory(_ side: PlanNode, _ saved: [FrameSlot]) -> Bool {
     let rowBytes = saved.reduce(Double(16 * (saved.count + 1))) { $0 + mostSizeBytes(of: $1) }
     return side.rows * rowBytes <= Double(min(workMemoryBytes / 2, Self.mostSteadyBytes))
   }

@@ -65,10 +65,7 @@ extension Planner {
   func replanned(_ rows: LogicalPlan, in order: [SortKey], needed: SlotSet, filters: [TypedExpression], limit: Double?)
     -> PlanNode?
   {
-    if rows.scannedTable == nil {
-      guard mergedSidesLeft > 0 else { return nil }
-      mergedSidesLeft -= 1
-    }
+    guard rows.scannedTable != nil || spendOnReplanning() else { return nil }
     let node = plan(rows, needed: needed, filters: filters, wanted: order, limit: limit)
     return Planner.satisfies(node.order, order) ? node : sorted(node, order, saved: rows.slots.intersection(needed))
   }
@@ -81,5 +78,6 @@ extension SortKey {
 
 extension PlanNode {
   /// What its first rows cost; all, without a limit.
-  func cost(of limit: Double?) -> Double { startup + (cost - startup) * min(1, (limit ?? .infinity) / max(rows, 1)) }
+  func cost(of limit: Double?) -> Double { cost(ofFraction: (limit ?? .infinity) / max(rows, 1)) }
+  func cost(ofFraction fraction: Double) -> Double { startup + (cost - startup) * min(1, fraction) }
 }

@@ -35,7 +35,8 @@ extension Planner {
       }
       order.append(want)
     }
-    return order + keys.moving[next...].map(\.key)
+    for rest in keys.moving[next...] { order.append(rest.key) }
+    return order
   }
 
   private func isOfRow(_ expression: TypedExpression, _ scan: TableScan) -> Bool {
@@ -82,7 +83,8 @@ private struct OrderedKeys {
   init(_ planner: Planner, _ scan: TableScan, _ path: AccessPath) {
     let primary = scan.table.searchablePrimary
     guard let index = path.index ?? primary else { return }
-    let keys = index.keys + (primary?.keys ?? []).filter { !index.has($0) }
+    var keys = index.keys
+    if path.index != nil { for key in primary?.keys ?? [] where !index.has(key) { keys.append(key) } }
     var isUnique = index.refusesDuplicates
     for (place, key) in keys.enumerated() {
       guard let expression = planner.expression(of: key, scan) else { return }

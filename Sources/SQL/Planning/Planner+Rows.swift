@@ -83,7 +83,7 @@ extension Planner {
       presorted == 0 || cost < child.startup + (child.cost - child.startup) * min(1, (expected ?? rows) / rows)
     {
       child = PlanNode(
-        .topN(below, keys, saved: saved, count: count, offset: offset), rows: min(expected ?? rows, rows),
+        .topN(below, keys, saved: saved, count: count, offset: offset), rows: min(expected ?? rows, max(below.rows, 1)),
         startup: cost, cost: cost, order: keys)
     }
     if let page = page(input, count, offset, needed: inner, limit: expected), ties == nil,
@@ -223,21 +223,23 @@ extension Planner {
   ) -> PlanNode {
     let plain = plan(input, needed: needed, filters: filters)
     guard let limit else { return plain }
-    // Planned twice: not where that would double within doubles.
+    func mayPlanAgain(_ rows: LogicalPlan) -> Bool {
+      isTablesAlone(rows) || plain.cost > 10 * Cost.leastRows && rows.isRepeatable && spendOnReplanning()
+    }
     var order: [SortKey] = []
     if case .sort(let below, _) = input {
       // DISTINCT ON: the order is the statement's.
-      guard isTablesAlone(below) else { return plain }
+      guard mayPlanAgain(below) else { return plain }
     } else {
-      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows, isTablesAlone(input),
-        wanted.allSatisfy({ want in keys.contains { $0.isSame(as: want.expression) } })
+      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows,
+        wanted.allSatisfy({ want in keys.contains { $0.isSame(as: want.expression) } }), mayPlanAgain(input)
       else { return plain }
       order = wanted + keys.filter { key in !wanted.contains { $0.expression.isSame(as: key) } }.map { SortKey($0) }
     }
     let part = min(1, max(limit, 1) / groups(keys, of: plain.rows))
     let inOrder = plan(input, needed: needed, filters: filters, wanted: order, limit: plain.rows * part)
     guard Planner.satisfies(inOrder.order, wanted), isGrouped(inOrder.order, keys.map { SortKey($0) }),
-      inOrder.startup + (inOrder.cost - inOrder.startup) * part < plain.cost
+      inOrder.cost(ofFraction: part) < plain.cost + plain.rows * (1 - part) * Cost.merge
     else { return plain }
     // All may be read: HAVING may let no group through, and an order that nobody asks for spares no sort.
     let isUnsure = isFiltered || wanted.isEmpty && !order.isEmpty
@@ -247,7 +249,16 @@ extension Planner {
   /// How many different keys are in `rows` rows.
   func groups(_ keys: [TypedExpression], of rows: Double) -> Double {
     var product = 1.0
-    for key in keys { product *= distinctValues(key) ?? max(1, rows.squareRoot() * 10) }
+    // Beside a unique column, the others of its table divide nothing.
+    var decided = SlotSet()
+    for key in keys where keys.count > 1 && isKey(key) {
+      guard let slot = key.columnSlot, !decided.contains(slot), let (table, place) = tableColumn(slot) else { continue }
+      decided.formUnion(slot - place..<slot - place + table.columns.count)
+      product *= self.rows(table)
+    }
+    for key in keys where key.columnSlot.map(decided.contains) != true {
+      product *= distinctValues(key) ?? max(1, rows.squareRoot() * 10)
+    }
     return max(1, min(rows, product))
   }
 

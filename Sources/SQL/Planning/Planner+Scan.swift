@@ -5,13 +5,14 @@ extension Planner {
   func scan(
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
-    if (scan.guards + filters).contains(where: \.isNeverTrue) {
+    if filters.contains(where: \.isNeverTrue) || scan.guards.contains(where: \.isNeverTrue) {
       return PlanNode(.empty, rows: 0, cost: 0)
     }
     if !scan.isOnly, binder.catalog.hasMembers(scan.table) {
       return members(of: scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
     }
-    let conditions = scan.guards.filter { $0.constantValue != .bool(true) } + ordered(filters)
+    var conditions = ordered(filters)
+    if !scan.guards.isEmpty { conditions = scan.guards.filter { $0.constantValue != .bool(true) } + conditions }
     if scan.isMember, !scan.table.isPartition, isRuledOut(scan, by: conditions) {
       return PlanNode(.empty, rows: 0, cost: 0)
     }
@@ -19,14 +20,26 @@ extension Planner {
     let keys = KeyConditions.find(conditions.map(\.withoutRelabelledOperands), own: own) { self.slots($0) }
     let total = rows(scan.table)
     var paths: [Candidate] = []
-    if let whole = path(scan, nil, conditions, keys, needed) { paths.append(whole) }
+    if let whole = path(scan, nil, conditions, keys, needed) {
+      // Most tables of a join are planned so, and no index could do better.
+      if whole.path.isPoint || conditions.isEmpty && wanted.isEmpty && scan.enough == nil {
+        let rows = whole.path.isPoint ? min(total, 1) : total
+        return PlanNode(
+          .scan(scanPlan(scan, whole.path, whole.filter, needed: needed)), rows: rows,
+          cost: whole.cost + rows * longCost(scan, needed), order: order(of: scan, whole.path, wanted: wanted))
+      }
+      paths.reserveCapacity(2)
+      paths.append(whole)
+    }
     let indexes = scan.table.secondaryIndexes
     for place in indexes.indices
     where mayHelp(indexes[place], scan, keys, wanted.first) || rareValues(of: indexes[place], scan, conditions) != nil {
       if let found = path(scan, indexes[place], conditions, keys, needed) { paths.append(found) }
     }
     var items: [[IndexList]] = []
-    for index in scan.table.indexes where index.hasItems || index.beginsNested {
+    for place in scan.table.indexes.indices
+    where scan.table.indexes[place].hasItems || scan.table.indexes[place].beginsNested {
+      let index = scan.table.indexes[place]
       if case let lists = itemLists(scan, index, conditions, own), !lists.isEmpty {
         items.append(lists)
       } else if limit != nil, let key = wanted.first, !paths.contains(where: { mayHaveFew($0.path, own) }),
@@ -40,14 +53,17 @@ extension Planner {
     let request = ScanRequest(scan: scan, conditions: conditions, keys: keys, needed: needed, rows: resulting)
     addListPaths(request, items: items, isLimited: limit != nil, to: &paths)
     if seeksRareValues, paths.contains(where: { !$0.path.equal.isEmpty }) { paths.removeAll { $0.path.equal.isEmpty } }
-    var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double)?
+    var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double, lead: Double)?
     for place in paths.indices {
-      for reverse in [false, true] where !reverse || !wanted.isEmpty {
+      // What is in all of the order one way is not better the other.
+      var isInOrder = false
+      for reverse in [false, true] where !isInOrder {
         paths[place].path.reverse = reverse
         let order = wanted.isEmpty ? [] : self.order(of: scan, paths[place].path, wanted: wanted)
         let shared = Planner.shared(order, wanted)
         if reverse && shared == 0 { continue }
-        var weight = paths[place].weight
+        isInOrder = shared == wanted.count
+        var (weight, lead) = (paths[place].weight, 0.0)
         let startup = paths[place].path.listing.map { self.startup(of: $0, scan.table) } ?? 0
         if !wanted.isEmpty {
           // Rows that are equal in the keys that are in order are sorted together.
@@ -58,7 +74,8 @@ extension Planner {
           var taken = resulting
           if let limit, shared > 0 {
             taken = min(resulting, max(limit, 1) + group - 1)
-            weight *= min(1, taken / max(resulting, 1))
+            lead = self.lead(of: paths[place], along: wanted[0], scan)
+            weight *= lead + (1 - lead) * min(1, taken / max(resulting, 1))
             weight = min(paths[place].weight, startup + weight + unevenness(of: paths[place], among: paths, total))
           }
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
@@ -69,7 +86,7 @@ extension Planner {
           weight += Cost.forbidden
         }
         if let best, best.weight <= weight { continue }
-        best = (place, reverse, order, weight)
+        best = (place, reverse, order, weight, lead)
       }
     }
     if let skipping = skipScan(request, wanted: wanted, toBeat: best!.weight) { return skipping }
@@ -78,8 +95,17 @@ extension Planner {
     chosen.path.reverse = best!.reverse
     return PlanNode(
       .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting,
-      cost: chosen.cost + resulting * longCost(scan, needed),
+      startup: chosen.cost * best!.lead, cost: chosen.cost + resulting * longCost(scan, needed),
       order: wanted.isEmpty ? order(of: scan, chosen.path, wanted: []) : best!.order)
+  }
+
+  /// The part of a path that the sample shows to lie before the first row that passes: nearly all for
+  /// `WHERE made > now() - interval '1 day' ORDER BY id`.
+  private func lead(of way: Candidate, along key: SortKey, _ scan: TableScan) -> Double {
+    guard way.cost > 2 * Cost.leastRows, let filter = way.filter, way.path.listing == nil,
+      way.path.index?.predicate == nil, let sample = sample(of: scan)
+    else { return 0 }
+    return sample.lead(before: filter.conjuncts, within: way.path.conditions, along: key)
   }
 
   /// What it may cost that the rows which pass a filter are not spread evenly over the order, where another way need not test so
@@ -210,7 +236,7 @@ extension Planner {
 
   /// Whether an index names the rows one after another as they lie, as one of the time of insertion does under a serial key.
   private func followsTable(_ index: IndexDescriptor?, _ table: TableDescriptor) -> Bool {
-    guard takesNeighbours, let index, index.predicate == nil, let own = index.keys[0].column,
+    guard !isSerializable, let index, index.predicate == nil, let own = index.keys[0].column,
       let key = table.searchablePrimary?.keys[0].column,
       index.keys.dropFirst().allSatisfy({ $0.column == key }), let known = known(table), !known.isStale
     else { return false }
@@ -223,9 +249,8 @@ extension Planner {
 
   /// The conditions that neither bounds nor the predicate of an index say all of.
   func remaining(_ conditions: [TypedExpression], used: [Int], predicate: [TypedExpression]) -> [TypedExpression] {
-    var rest = conditions.indices.filter { !used.contains($0) }.map { conditions[$0] }
-    rest.removeAll { condition in predicate.contains { $0.isSame(as: condition) } }
-    return rest
+    if used.isEmpty, predicate.isEmpty { return conditions }
+    return conditions.indices.compactMap { used.contains($0) || predicate.has(conditions[$0]) ? nil : conditions[$0] }
   }
 
   /// The fraction of a table's rows that lie within a path's bounds.
@@ -263,6 +288,7 @@ extension Planner {
     _ indexKeys: [IndexKey], _ scan: TableScan, _ conditions: [TypedExpression], _ keys: [KeyCondition],
     to path: inout AccessPath
   ) -> (used: [Int], combinations: Int) {
+    guard !keys.isEmpty else { return ([], 1) }
     var used: [Int] = []
     var combinations = 1
     // A condition may bound several columns.
@@ -273,10 +299,16 @@ extension Planner {
       path.conditions.append(conditions[conjunct])
     }
     for (place, key) in indexKeys.enumerated() {
-      let matching = keys.filter { isSubject($0.subject, key, scan) }
-      // The first list takes no more room than it has in the statement; with others it is multiplied.
-      let equalities = matching.filter { $0.bound != nil && (combinations == 1 || combinations * $0.count <= 10_000) }
-      if let equality = equalities.min(by: { $0.count < $1.count }), let bound = equality.bound {
+      var (fewest, isMatched) = (nil as Int?, false)
+      for own in keys.indices where isSubject(keys[own].subject, key, scan) {
+        isMatched = true
+        let count = keys[own].count
+        // The first list takes no more room than it has in the statement; with others it is multiplied.
+        guard keys[own].bound != nil, combinations == 1 || combinations * count <= 10_000 else { continue }
+        if fewest.map({ count < keys[$0].count }) ?? true { fewest = own }
+      }
+      guard isMatched else { break }
+      if let fewest, case let equality = keys[fewest], let bound = equality.bound {
         path.equal.append(bound)
         combinations *= equality.count
         if equality.isExact { used.append(equality.conjunct) }
@@ -298,6 +330,7 @@ extension Planner {
         if isLower { path.lower = bound } else { path.upper = bound }
         if condition.isExact { used.append(condition.conjunct) }
       }
+      let matching = keys.filter { isSubject($0.subject, key, scan) }
       for condition in matching.filter(\.isExact) + matching.filter({ !$0.isExact }) where path.overlapped == nil {
         switch condition.kind {
         case .lower(let bound): add(bound, condition, isLower: true)
@@ -400,7 +433,8 @@ extension TypedExpression {
   var withoutRelabelledOperands: TypedExpression {
     var copy = self
     switch node {
-    case .call(let function, let operands) where operands.count == 2:
+    case .call(let function, let operands)
+    where operands.count == 2 && !operands.allSatisfy({ $0.isColumn || $0.constantValue != nil }):
       copy.node = .call(function, operands.map(\.withoutRelabel))
     case .inList(let subject, let list, let function, let negated):
       copy.node = .inList(subject.withoutRelabel, list, comparison: function, negated: negated)

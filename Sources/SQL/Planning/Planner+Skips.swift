@@ -66,8 +66,11 @@ extension Planner {
   private func skipScans(_ request: ScanRequest, _ index: IndexDescriptor?, wanted: [SortKey], mostSeeks: Double)
     -> [PlanNode]
   {
-    guard let predicate = impliedParts(of: index, request.scan, request.conditions) else { return [] }
     let keys = boundedKeys(request.scan.table, index)
+    func isBounded(_ key: IndexKey) -> Bool { request.keys.contains { isSubject($0.subject, key, request.scan) } }
+    guard request.scan.enough != nil || keys.dropFirst().contains(where: isBounded),
+      let predicate = impliedParts(of: index, request.scan, request.conditions)
+    else { return [] }
     var plain = SkipPath(keys: keys, path: AccessPath(index: index))
     plain.path.keyColumns = keys.map(\.keyColumn)
     guard index?.exclusion.isEmpty != false else {

@@ -18,6 +18,8 @@ final class Planner {
   let statistics: StatisticsStore
   /// The samples of tables that were asked for, by table and by where its columns begin.
   var samples: [ObjectID: [FrameSlot: SampledTable?]] = [:]
+  /// The parts of the predicates of partial indexes, likewise.
+  var indexPredicates: [(index: ObjectID, base: FrameSlot, parts: [TypedExpression])] = []
   /// What the store has said, which all sessions ask.
   private var found: [ObjectID: TableStatistics] = [:]
   /// Row counts asked for already.
@@ -36,11 +38,11 @@ final class Planner {
   var mayCombineIndexes = true
   /// `enable_seqscan`.
   var mayReadWhole = true
-  /// How many more derived tables may be planned again, to be merged.
-  var mergedSidesLeft = 32
+  /// How many more derived tables may be planned again, for an order.
+  private var replanningsLeft = 32
   var workMemoryBytes = 0
-  /// A serializable transaction remembers each row that an index names, which costs about as much as to search for it.
-  var takesNeighbours = true
+  /// All that is read may then conflict, and to remember a row that an index names costs about as much as to search for it.
+  var isSerializable = false
   var rowsRead = RowsRead.all
   var cursorFraction = 1.0
   var pureSubqueries: [Int: Bool] = [:]
@@ -54,7 +56,7 @@ final class Planner {
   var hasTooManyMembers = false
   /// The subqueries that have become joins.
   var joinedSubqueries: Set<Int> = []
-  /// Those that a lookup asks row by row, which may be chosen instead of the join.
+  /// Those that some plan asks row by row, which may be chosen instead of the join.
   var askedSubqueries: Set<Int> = []
   /// What the parameters are, where the plan is for one execution.
   let values: ParameterValues?
@@ -168,6 +170,12 @@ final class Planner {
     return isStopped
   }
 
+  /// Whether a derived table may be planned once more. Without a bound that would double within doubles.
+  func spendOnReplanning() -> Bool {
+    replanningsLeft -= 1
+    return replanningsLeft >= 0
+  }
+
   // MARK: Statements
 
   func plan(_ query: BoundQuery) -> PlannedStatement {
@@ -188,26 +196,10 @@ final class Planner {
   }
 
   private func finish(_ body: PlannedStatement.Body, _ columns: [OutputColumn]) -> PlannedStatement {
-    // Planning a subquery plans those inside it: they are in the list already.
-    let subqueries = binder.subqueries.enumerated().map { id, subquery -> PlannedSubquery in
-      let limit = if case .exists = subquery.kind { 1.0 } else { nil as Double? }
-      let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
-      let essence = essence(of: subquery)
-      var node = plan(essence, needed: slots(columns), limit: limit)
-      switch subquery.kind {
-      case .exists, .quantified: node = thinned(node, of: essence, computed: columns)
-      case .scalar, .array, .column: break
-      }
-      let isJoined = joinedSubqueries.contains(id)
-      let isAsked = !isJoined || askedSubqueries.contains(id)
-      return PlannedSubquery(
-        bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
-        isJoined: isJoined,
-        keys: isAsked ? keys(of: subquery, otherwise: node) : nil,
-        memoize: isAsked ? memoizePlan(of: subquery, columns: columns) : nil,
-        recursions: binder.recursions(aroundSubquery: id))
-    }
     let commons = binder.commonTables.indices.map(commonTable)
+    var isOnlyRead = if case .query = body { true } else { false }
+    for table in commons { if case .modification = table.body { isOnlyRead = false } }
+    let subqueries = plannedSubqueries(isOnlyRead: isOnlyRead)
     return PlannedStatement(
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
@@ -456,7 +448,7 @@ final class Planner {
       order: node.order)
   }
 
-  /// Cheap tests first; true ones not at all.
+  /// Conditions as they are tested: cheap ones first; true ones not at all.
   func ordered(_ filters: [TypedExpression]) -> [TypedExpression] {
     var filters = filters
     if let slow = filters.dropLast().firstIndex(where: \.isSlow), !filters.contains(where: \.callsVolatile) {
@@ -467,6 +459,7 @@ final class Planner {
     }
     guard filters.contains(where: { $0.constantValue != nil || $0.hasSubplan }) else { return filters }
     let kept = filters.filter { $0.constantValue != .bool(true) }
+    kept.forEach(noteAsked)
     return kept.filter { !$0.hasSubplan } + kept.filter(\.hasSubplan)
   }
 

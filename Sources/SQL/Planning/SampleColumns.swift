@@ -28,7 +28,7 @@ struct SampleColumn {
   /// Of texts, their first eight bytes; else empty.
   private let heads: [UInt64]
   /// The rows that have a value.
-  private let present: SampleRows
+  let present: SampleRows
 
   fileprivate init(_ rows: [[UInt8]], _ table: TableDescriptor, place: Int, _ order: ValueOrder) {
     let decoder = RowDecoder(table.layout, columns: [place])
@@ -90,6 +90,29 @@ struct SampleColumn {
     guard order.kind == .bytes else { return nil }
     let (head, mask) = (unsafe prefix.withUnsafeBytes { unsafe keyHead($0) }, ~(UInt64.max >> (8 * prefix.count)))
     return present & SampleRows(first: heads.count) { heads[$0] & mask == head }
+  }
+
+  /// The first of some rows in the order of their values; nil where hashes do not tell.
+  func first(_ count: Int, of some: SampleRows, descending: Bool) -> SampleRows? {
+    guard order.kind == .int else { return nil }
+    var found = SampleRows.zero
+    while found.rowCount < count, let end = end(of: some & ~found, isGreatest: descending) {
+      found |= some & rows { $0 == end }
+    }
+    return found
+  }
+
+  /// The rows that come before all of `some`; none where that cannot be told.
+  func rows(before some: SampleRows, descending: Bool) -> SampleRows {
+    guard order.kind == .int, some & ~present == .zero, let end = end(of: some, isGreatest: descending) else {
+      return .zero
+    }
+    return descending ? rows { $0 > end } : rows { $0 < end }
+  }
+
+  private func end(of some: SampleRows, isGreatest: Bool) -> Int64? {
+    let values = numbers.indices.lazy.filter((some & present).has).map { numbers[$0] }
+    return isGreatest ? values.max() : values.min()
   }
 
   /// 1 where its values rise with those of `key` nearly throughout, -1 where they fall, else 0.

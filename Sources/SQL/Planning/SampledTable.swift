@@ -89,6 +89,28 @@ final class SampledTable {
     return (rows, tried, rest)
   }
 
+  /// The part of the rows `within` some bounds that an order has before the first that may pass `filters`; 0 unless that is
+  /// more than chance explains.
+  func lead(before filters: [TypedExpression], within bounds: [TypedExpression], along key: SortKey) -> Double {
+    let (within, _, unknown) = hits(bounds)
+    guard unknown.isEmpty, within.rowCount >= Self.leastRows, canTry(key.expression),
+      let ordered = column(key.expression)
+    else { return 0 }
+    return filters.prefix(8).reduce(0) { most, filter in
+      var passing = hits([filter]).rows & within
+      // The last hour's rows are in no sample. Those that come nearest stand for them.
+      if passing.rowCount < 4, let (comparison, subject, other) = filter.anyComparison, !other.contains(\.isColumn),
+        let isLower = comparison.isLowerBound, let nearest = column(subject)?.first(4, of: within, descending: isLower)
+      {
+        passing = nearest
+      }
+      let before = ordered.rows(before: passing, descending: key.descending) & within
+      let part = Double(before.rowCount) / Double(within.rowCount + 1)
+      let chance = (0..<passing.rowCount).reduce(1.0) { chance, _ in max(chance * (1 - part), 1e-9) }
+      return chance < 0.002 ? max(most, part) : most
+    }
+  }
+
   /// The place of the predicate's trial; nil if it cannot be tried.
   private func trial(of predicate: TypedExpression) -> Int? {
     guard canTry(predicate) else { return nil }
@@ -186,6 +208,15 @@ final class SampledTable {
     }
     switch predicate.node {
     case .column: return column(predicate)?.rows(.equal, Value(true))
+    // What is cut from a row is not null.
+    case .isNull(let subject, let negated) where !sample.hasAbridged && !subject.type.id.isComposite:
+      return column(subject).map { negated ? $0.present : ~$0.present }
+    case .or(let arms) where arms.count <= 16:
+      let each = arms.compactMap(byColumn)
+      return each.count == arms.count ? each.reduce(.zero, |) : nil
+    case .and(let parts) where parts.count <= 16:
+      let each = parts.compactMap(byColumn)
+      return each.count == parts.count ? each.reduce(~.zero, &) : nil
     case .not(let subject): return column(subject)?.rows(.equal, Value(false))
     case .inList(let subject, let list, let function, false) where list.count <= 256:
       guard function.comparison(subject.type.id, subject.type.id) == .equal else { return nil }

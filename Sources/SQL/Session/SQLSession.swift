@@ -496,7 +496,7 @@ package final class SQLSession {
     planner.mayCombineIndexes = settings.isOn("enable_bitmapscan")
     planner.mayReadWhole = settings.isOn("enable_seqscan")
     planner.workMemoryBytes = workMemoryBytes
-    planner.takesNeighbours = transaction?.isolation != .serializable
+    planner.isSerializable = transaction?.isolation == .serializable
     planner.rowsRead = rows
     if rows == .byCursor {
       planner.cursorFraction = settings.value("cursor_tuple_fraction").flatMap { Double($0) } ?? 1
