@@ -333,10 +333,11 @@ final class JoinPlanner {
     let b = part(relation, bases[relation])
     let limit = taken.map { $0 * max(order.rows(a.set | b.set), 1) }
     let join = join(a, b, limit: limit)
-    var node = looked(a, b, join, taken: limit) ?? (isSmall(relation) ? tried(a, b, join) : nil)
+    let lookups = looked(a, b, join, taken: limit)
+    var node = lookups ?? (isSmall(relation) ? tried(a, b, join) : nil)
     // A few lookups cost what they are expected to, wherever their rows lie.
     if node == nil || a.node.rows * (taken ?? 1) >= Planner.Cost.leastRows {
-      let whole = node == nil || mayReadUnasked(relation) ? hashed(a, b, join, keeping: keys) : nil
+      let whole = lookups == nil || mayReadUnasked(relation) ? hashed(a, b, join, keeping: keys) : nil
       for case let other? in [merged(a, with: relation, join, limit: limit), whole]
       where other.cost(of: limit) < node?.cost(of: limit) ?? .infinity {
         node = other
