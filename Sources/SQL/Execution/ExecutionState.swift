@@ -175,6 +175,7 @@ final class ExecutionState: EvaluationHost {
   /// Of the rows that were read again under their locks, by the slots of their keys: another scan of the table shows the old ones.
   private(set) var newerVersions: [FrameSlot: [[UInt8]: Version]] = [:]
   var steady = SteadySources()
+  var alarm: EffortAlarm?
   /// Executions so far: tells operators that are opened again whether it is the same one.
   @exclusivity(unchecked) private(set) var generation = 0
   private var sampling: (generation: Int, seed: UInt64)?
@@ -378,6 +379,10 @@ class RowSource {
 
   /// A row was looked at: throws, once in some rows, where the statement is to end. Called by whatever goes over rows that
   /// are there already, and by whatever may take many rows of its inputs for one of its own.
+  ///
+  /// Another plan may run meanwhile (`EffortAlarm`): what `Transaction.get` has lent does not outlast the call.
+  ///
+  /// - Parameter rows: as how many it counts.
   @inline(__always)
   final func tick(_ rows: Int32 = 1) throws(SQLError) {
     unsafe rowsToLook &-= rows
@@ -386,8 +391,10 @@ class RowSource {
 
   @inline(never)
   private final func look() throws(SQLError) {
+    let rows = unsafe Double(RowSource.rowsBetweenLooks) - Double(rowsToLook)
     unsafe rowsToLook = RowSource.rowsBetweenLooks
     unsafe try state.uncountedSession.checkInterrupt()
+    try state.alarm?.add(rows)
   }
 
   func open() throws(SQLError) { fatalError("abstract") }

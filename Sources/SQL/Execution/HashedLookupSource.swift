@@ -3,13 +3,15 @@ internal import Transactions
 internal import Values
 
 // A table that is searched by equalities for each row around it: in a join that keeps an order, in a correlated subquery, or
-// where the planner has expected few rows.
+// where the planner has expected few rows. Without an index, each search reads all of it.
 //
 // How often it will be, no plan knows. So it is searched until that has cost as much as to read all of it; then all of it is
 // read into a hash table. Whichever would have been the better way, this takes about twice its time at most.
 //
 // 1. Nobody can tell: a key's rows come in the same order, and filters see only the rows that are asked for.
 // 2. Searching goes on where the table is too large for memory, and where the transaction's conflicts depend on what it reads.
+// 3. Where all searches begin with one value of the key's first column, as a tenant's do, only that slice of the table is read.
+//    It is dropped when another is asked for.
 
 /// See the head of the file.
 final class HashedLookupSource: RowSource {
@@ -17,12 +19,13 @@ final class HashedLookupSource: RowSource {
   private static let costOfRow = 1 + Planner.Cost.hashBuild
 
   private let lookup: TableSource
-  private let costOfOpening: Double
   /// At which effort it is next considered.
   private var dueEffort = HashedLookupSource.leastEffort
   private var table: HashedTable?
   private var hashedRows: Int?
   private var generation = -1
+  private enum Slicing { case untried, seen(Datum), over }
+  private var slicing = Slicing.untried
 
   /// Nil unless the table is searched by nothing but equalities, and by values of other rows.
   init?(_ lookup: TableSource) {
@@ -30,23 +33,26 @@ final class HashedLookupSource: RowSource {
     let readsRows = path.equal.contains {
       if case .equal(let value) = $0 { value.contains(\.isColumn) } else { false }
     }
-    guard readsRows, path.equal.allSatisfy(\.isSingle), path.lower == nil, path.upper == nil, path.overlapped == nil
+    guard readsRows || !lookup.plan.testedEqualities.isEmpty, path.equal.allSatisfy(\.isSingle), path.lower == nil,
+      path.upper == nil, path.overlapped == nil
     else { return nil }
     self.lookup = lookup
-    costOfOpening = path.isPoint ? 0 : Planner.Cost.seek
     super.init(lookup.state)
   }
 
   override func open() throws(SQLError) {
-    if let table { return try table.open() }
+    if let table {
+      if try table.seek() { return }
+      self.table = nil
+    }
     if unsafe generation != state.generation {
       (generation, dueEffort, lookup.effort) = (unsafe state.generation, Self.leastEffort, 0)
+      slicing = .untried
     }
     if lookup.effort >= dueEffort {
       try consider()
-      if let table { return try table.open() }
+      if table != nil { return try open() }
     }
-    lookup.effort += costOfOpening
     try lookup.open()
   }
 
@@ -55,11 +61,35 @@ final class HashedLookupSource: RowSource {
       let known = state.services.statistics.find(lookup.plan.scan.table.storage)
     else { return dueEffort *= 2 }
     dueEffort = known.rows * Self.costOfRow
-    guard lookup.effort >= dueEffort else { return }
+    guard lookup.effort >= dueEffort else { return try considerSlice(known) }
     dueEffort = .infinity
-    guard state.services.setting("enable_memoize") != "off", let made = try HashedTable(lookup, known),
+    try hash(known, rows: known.rows, slice: nil)
+  }
+
+  /// The first column is looked at twice: early, and when the searches have cost what an average slice would.
+  private func considerSlice(_ known: TableStatistics) throws(SQLError) {
+    guard let (place, key) = lookup.plan.slicingEquality, let distinct = known.distinct(place), distinct >= 2 else {
+      return
+    }
+    try lookup.begin()
+    let compiled = try CompiledExpression(key)
+    defer { withExtendedLifetime(compiled) {} }
+    let value = Datum(unsafe try compiled.value(frame, &lookup.context))
+    switch slicing {
+    case .untried:
+      slicing = .seen(value)
+      dueEffort = min(dueEffort, max(dueEffort / distinct, 2 * lookup.effort))
+    case .seen(value) where value != .null:
+      slicing = .over
+      try hash(known, rows: known.rows / distinct, slice: value)
+    case .seen, .over: slicing = .over
+    }
+  }
+
+  private func hash(_ known: TableStatistics, rows: Double, slice: Datum?) throws(SQLError) {
+    guard state.services.setting("enable_memoize") != "off", let made = try HashedTable(lookup, known, slice: slice),
       // Statistics do not know what the transaction itself has added.
-      try made.fill(expected: known.rows, atMost: 2 * lookup.effort / Self.costOfRow)
+      try made.fill(expected: rows, atMost: 2 * lookup.effort / Self.costOfRow)
     else { return }
     lookup.close()
     (table, hashedRows) = (made, made.count)
@@ -83,6 +113,51 @@ final class HashedLookupSource: RowSource {
   override var told: [String] { lookup.told + (hashedRows.map { ["Hashed Rows: \($0)"] } ?? []) }
 }
 
+extension ScanPlan {
+  fileprivate typealias Equality = (place: Int, value: TypedExpression)
+
+  /// The columns that its filter compares with those of other rows.
+  fileprivate var testedEqualities: [Equality] {
+    guard let filter, !path.isPoint, path.index == nil else { return [] }
+    let own = scan.columnSlots
+    let found = filter.conjuncts.compactMap { part -> Equality? in
+      guard let (comparison, a, b) = part.comparison, comparison == .equal, let left = a.withoutRelabel.columnSlot,
+        let right = b.withoutRelabel.columnSlot, own.contains(left) != own.contains(right),
+        ValueOrder(a.type.id) != nil, ValueOrder(a.type.id) == ValueOrder(b.type.id)
+      else { return nil }
+      return own.contains(left) ? (left - scan.base, b) : (right - scan.base, a)
+    }
+    return found.isEmpty || filter.callsVolatile ? [] : found
+  }
+
+  /// Empty where reading all would give a key's rows in another order, or other rows.
+  fileprivate var hashedEqualities: [Equality] {
+    guard path.hasBounds else { return testedEqualities }
+    guard let index = path.index ?? scan.table.searchablePrimary, path.equal.count <= index.keys.count,
+      path.index == nil || path.isIndexOnly || index.predicate == nil && path.equal.count == index.keys.count
+    else { return [] }
+    var found: [Equality] = []
+    for case (.equal(let value), let key) in zip(path.equal, index.keys) {
+      guard let column = key.column, key.keyColumn.isComparable,
+        ValueOrder(key.type.id) == ValueOrder(value.type.id)
+      else { return [] }
+      found.append((column - 1, value))
+    }
+    return found + testedEqualities
+  }
+
+  /// The first of several, where the rows that satisfy it lie together.
+  fileprivate var slicingEquality: Equality? {
+    guard path.hasBounds, case let all = hashedEqualities, all.count > 1, let key = hashedIndex?.keys.first,
+      key.column == all[0].place + 1, ValueOrder(key.type.id) == ValueOrder(all[0].value.type.id)
+    else { return nil }
+    return all[0]
+  }
+
+  /// In whose order the rows of a hash table are read.
+  fileprivate var hashedIndex: IndexDescriptor? { path.isIndexOnly ? path.index : scan.table.searchablePrimary }
+}
+
 /// Gives what a lookup would, of rows in memory.
 private final class HashedTable: RowSource {
   /// Its context evaluates the expressions: one made now would share registers with whatever is being evaluated.
@@ -100,37 +175,42 @@ private final class HashedTable: RowSource {
   private var chains = HashChains()
   private let sought: ValueBuffer
   private var link: Int32 = 0
+  /// The first key of all rows, if they are a slice.
+  private let slice: Value?
+  private let sliceArena = Arena(initialBytes: 64)
 
-  /// Nil where reading all would give a key's rows in another order, or other rows, or long ones.
-  init?(_ lookup: TableSource, _ known: TableStatistics) throws(SQLError) {
+  /// Nil where it could not stand for the lookup, or the rows are long.
+  init?(_ lookup: TableSource, _ known: TableStatistics, slice: Datum?) throws(SQLError) {
     let (scan, path, state) = (lookup.plan.scan, lookup.plan.path, lookup.state)
     // Partitions would each take the memory that is meant for one table.
-    guard scan.asOf == nil, !scan.isMember, let index = path.index ?? scan.table.searchablePrimary,
-      path.equal.count <= index.keys.count,
-      path.index == nil || path.isIndexOnly || index.predicate == nil && path.equal.count == index.keys.count
+    guard scan.asOf == nil, !scan.isMember, case let equalities = lookup.plan.hashedEqualities, !equalities.isEmpty
     else { return nil }
-    var (keys, orders, places) = ([CompiledExpression](), [ValueOrder](), [Int]())
-    for case (.equal(let value), let key) in zip(path.equal, index.keys) {
-      guard let column = key.column, key.keyColumn.isComparable, let order = ValueOrder(key.type.id),
-        order == ValueOrder(value.type.id)
-      else { return nil }
+    var (keys, orders, places) = ([CompiledExpression](), [ValueOrder](), equalities.map(\.place))
+    for (place, value) in equalities {
+      guard let order = ValueOrder(scan.table.columns[place].type.id), order == ValueOrder(value.type.id) else {
+        return nil
+      }
       keys.append(try CompiledExpression(value))
       orders.append(order)
-      places.append(column - 1)
     }
     let early = lookup.plan.entryFilter
     let tested = early?.columnsUsed.filter(scan.columnSlots.contains).map { $0 - scan.base } ?? []
     places += Set(tested + lookup.filterPlaces + lookup.otherPlaces).subtracting(places).sorted()
     guard places.allSatisfy({ known.sample.cut($0, of: scan.table).sizeBytes == 0 }) else { return nil }
     slots = places.map { scan.base + $0 } + [scan.keySlot].compactMap(\.self)
+    var way = AccessPath(
+      index: path.isIndexOnly ? path.index : nil, reverse: path.reverse, isIndexOnly: path.isIndexOnly)
+    if let slice, let index = lookup.plan.hashedIndex {
+      (way.keyColumns, way.equal) = (index.keys.map(\.keyColumn), [.equal(.constant(slice, equalities[0].value.type))])
+    }
+    self.slice = slice?.value(in: sliceArena)
     let all = ScanPlan(
-      scan: scan,
-      path: AccessPath(index: path.isIndexOnly ? index : nil, reverse: path.reverse, isIndexOnly: path.isIndexOnly),
-      filterPlaces: [], otherPlaces: Set(places).sorted(), needed: SlotSet(slots))
-    whole =
+      scan: scan, path: way, filterPlaces: [], otherPlaces: Set(places).sorted(), needed: SlotSet(slots))
+    whole = try state.building(over: state.nestedBase()) { () throws(SQLError) -> TableSource in
       path.isIndexOnly
-      ? unsafe try IndexScanSource(state, all, transaction: state.transaction)
-      : unsafe try TableScanSource(state, all, transaction: state.transaction)
+        ? unsafe try IndexScanSource(state, all, transaction: state.transaction)
+        : unsafe try TableScanSource(state, all, transaction: state.transaction)
+    }
     let first = try early.map { (test) throws(SQLError) in try CompiledExpression(test, asCondition: true) }
     filters = [first, lookup.filter].compactMap(\.self)
     plainKeys = filters.isEmpty && keys.allSatisfy { $0.column != nil } ? keys.compactMap(\.column) : []
@@ -175,17 +255,20 @@ private final class HashedTable: RowSource {
     return UInt32(truncatingIfNeeded: hash)
   }
 
-  override func open() throws(SQLError) {
+  /// In the place of `open`; false if the key lies in another slice.
+  func seek() throws(SQLError) -> Bool {
     if plainKeys.isEmpty {
       try lookup.begin()
       unsafe try keys.evaluate(frame, &lookup.context, into: sought)
     } else {
       for place in plainKeys.indices { sought[place] = frame[plainKeys[place]] }
     }
+    if let slice, !sought[0].isNull, !orders[0].equal(slice, sought[0]) { return false }
     link = if let hash = hash({ sought[$0] }) { chains[hash] } else { 0 }
     passOthers()
     // What was computed goes with the arena, and what was read with the row around.
     if link != 0 { for place in keys.indices { sought[place] = store.value(Int(link) - 1, place) } }
+    return true
   }
 
   /// Moves along the chain to a row of the key that is sought.

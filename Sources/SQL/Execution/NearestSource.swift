@@ -145,10 +145,11 @@ final class NearestSource: TableSource {
   private func take(_ row: Bytes?, _ key: Bytes, isCertain: Bool = false) throws(SQLError) -> Bool {
     guard let row else { throw IndexEntry.missingRow(plan) }
     arena.reset()
-    try tick()
     if keySlot >= 0 { frame[keySlot] = Value(arena.copy(key)) }
     // The filter and the distance may read other rows, after which this one is lent no more.
-    return try accept(arena.copy(row), isCertain: isCertain)
+    let own = arena.copy(row)
+    try tick()
+    return try accept(own, isCertain: isCertain)
   }
 
   /// Lets the row in the frame wait for its turn.

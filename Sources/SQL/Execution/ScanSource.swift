@@ -31,7 +31,7 @@ class TableSource: EvaluatingSource {
   /// What it asks the store for: see LongRows.swift.
   final let abridged: AbridgedReading
   fileprivate final var longRows: LongRows?
-  /// What it has spent on finding rows by their keys, as the planner counts; whoever wants to know resets it.
+  /// What it has spent on finding rows, as the planner counts; whoever wants to know resets it.
   @safe @exclusivity(unchecked) final var effort = 0.0
   /// The cursor that rows come from, if they are not fetched by their keys.
   var rowCursor: TransactionCursor? { nil }
@@ -62,6 +62,12 @@ class TableSource: EvaluatingSource {
     abridged = AbridgedReading(isOn: maySpare && !plan.path.fetchesLongColumns)
     unsafe self.transaction = transaction
     super.init(state)
+  }
+
+  @inline(__always)
+  final func spend(_ cost: Double) throws(SQLError) {
+    effort += cost
+    try tick(Int32(cost))
   }
 
   final func begin() throws(SQLError) {
@@ -229,7 +235,7 @@ final class PointSource: TableSource {
     unsafe isDone = true
     guard unsafe try bounds.pointKey(frame, &context, &key) else { return false }
     if isPrimaryKey { return try read(unsafe key.bytes) }
-    effort += Planner.Cost.point
+    try spend(Planner.Cost.point)
     guard
       let entry = unsafe try sqlErrors({ () throws(TransactionError) in unsafe try transaction.get(key.bytes.buffer) })
     else { return false }
@@ -243,7 +249,7 @@ final class PointSource: TableSource {
     if fetchCount > NeighbourRows.leastRows, let row = try neighbour(key) {
       return try accept(fetched: row, under: key)
     }
-    effort += Planner.Cost.point
+    try spend(Planner.Cost.point)
     return try fetch(key)
   }
 
@@ -275,7 +281,7 @@ final class KeyListSource: TableSource {
     while position < keys.count {
       position += 1
       arena.reset()
-      try tick()
+      try spend(Planner.Cost.fetch)
       let key = Bytes.with(keys[position - 1], arena.copy)
       let row = unsafe try ahead.row(key, at: position - 1, before: keys.count, transaction, abridged) {
         Bytes.with(keys[$0], $1.copy)
@@ -404,6 +410,7 @@ final class TableScanSource: TableSource {
       unsafe position = 0
       unsafe rowCount = count
       seen &+= count
+      effort += Double(count) * Planner.Cost.test
       if sample != nil { for row in 0..<count { sample!.offer(unsafe Bytes(rows.value(row))) } }
       if isSifted {
         passedPosition = 0
@@ -433,6 +440,7 @@ final class TableScanSource: TableSource {
     guard nextRange < ranges.count else { return false }
     let range = ranges[nextRange]
     nextRange += 1
+    try spend(Planner.Cost.seek)
     try sqlErrors { () throws(TransactionError) in
       _ = unsafe try cursor.open(range, transaction, reverse: plan.path.reverse, abridged: abridged)
     }
@@ -503,6 +511,7 @@ final class IndexScanSource: TableSource {
         guard nextRange < ranges.count else { return ahead.end() }
         let range = ranges[nextRange]
         nextRange += 1
+        try spend(Planner.Cost.seek)
         try sqlErrors { () throws(TransactionError) in
           _ = unsafe try self.cursor.open(range, transaction, reverse: plan.path.reverse)
         }
@@ -545,7 +554,7 @@ final class IndexScanSource: TableSource {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
       if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
     }
-    effort += Planner.Cost.fetch
+    try spend(Planner.Cost.fetch)
     // A filter on entries is not tried ahead, since it may fail: it is expected to go on as it has.
     let end = unsafe entryFilter == nil ? rowCount : min(rowCount, place &+ passedInARow / 2)
     let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, transaction, abridged) {

@@ -146,12 +146,11 @@ final class InstrumentedSource: RowSource {
   }
   override func next() throws(SQLError) -> Bool {
     let start = monotonicNanoseconds()
-    let hasRow = try inner.next()
-    nanoseconds += monotonicNanoseconds() - start
-    if isFirst {
-      firstNanoseconds = nanoseconds
-      isFirst = false
+    defer {
+      nanoseconds += monotonicNanoseconds() - start
+      if isFirst { (firstNanoseconds, isFirst) = (nanoseconds, false) }
     }
+    let hasRow = try inner.next()
     if hasRow { rows += 1 }
     return hasRow
   }

@@ -18,6 +18,8 @@ final class JoinPlanner {
 
   private let planner: Planner
   private let cluster: JoinCluster
+  /// See `Planner.useKnownValues`.
+  private let valuesLeft: [FrameSlot: Double]
   private var bases: [PlanNode] = []
   private var order = JoinOrder()
   /// For each class.
@@ -36,19 +38,22 @@ final class JoinPlanner {
   /// Those that were planned for a relation, with what they were planned of.
   private var made: [[(conditions: [TypedExpression], needed: SlotSet, node: PlanNode?)]]
 
-  init(_ planner: Planner, _ cluster: JoinCluster) {
+  init(_ planner: Planner, _ cluster: JoinCluster, valuesLeft: [FrameSlot: Double]) {
+    self.valuesLeft = valuesLeft
     self.planner = planner
     self.cluster = cluster
     made = Array(repeating: [], count: cluster.leaves.count)
     for (index, leaf) in cluster.leaves.enumerated() {
-      var base = planner.plan(leaf.plan, needed: cluster.needed(behind: bit(index)), filters: leaf.filters)
+      var base = planner.repeatedly(if: leaf.isLateral) {
+        planner.plan(leaf.plan, needed: cluster.needed(behind: bit(index)), filters: leaf.filters)
+      }
       if leaf.kind == .semi || leaf.kind == .anti {
         base = planner.thinned(base, of: leaf.plan, computed: leaf.filters + leaf.on)
       }
       base.cost = JoinPlanner.cost(base)
       bases.append(base)
     }
-    chosenKeys = cluster.classes.map { ChosenKeys($0, in: cluster, planner) }
+    chosenKeys = cluster.classes.map { valuesLeft.isEmpty ? ChosenKeys($0, in: cluster, planner) : nil }
     for case let chosen? in chosenKeys { bases[chosen.leaf].rows = chosen.count }
     order.classes = zip(cluster.classes, chosenKeys).map(size)
     for (index, condition) in cluster.conditions.enumerated() {
@@ -67,6 +72,10 @@ final class JoinPlanner {
   private func bit(_ relation: Int) -> RelationSet { 1 << RelationSet(relation) }
 
   // MARK: Sizes
+
+  private func distinctValues(_ column: TypedExpression) -> Double? {
+    column.withoutRelabel.columnSlot.flatMap { valuesLeft[$0] } ?? planner.distinctValues(column)
+  }
 
   /// What a condition leaves of the rows that the relations' own conditions let through.
   private func selectivity(ofCondition index: Int) -> Double {
@@ -106,7 +115,7 @@ final class JoinPlanner {
   }
 
   private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?) -> JoinOrder.Class {
-    let counts = known.members.map { chosen?.distinct.ofPassing ?? planner.distinctValues($0.column) }
+    let counts = known.members.map { chosen?.distinct.ofPassing ?? distinctValues($0.column) }
     return JoinOrder.Class(
       zip(known.members, counts).map { member, count in
         if let count { return .init(member.leaf, distinct: count) }
@@ -180,8 +189,8 @@ final class JoinPlanner {
         continue
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
-      let kept = min(planner.distinctValues(inner) ?? base.rows, max(base.rows, 1))
-      if let asked = planner.distinctValues(outer) {
+      let kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
+      if let asked = distinctValues(outer) {
         covered *= min(1, kept / max(asked, 1))
       } else {
         let rows = single(cluster.relations(planner.slots(outer))).map { bases[$0].rows } ?? 1
@@ -202,7 +211,11 @@ final class JoinPlanner {
       return planner.isStopped ? PlanNode(.empty, rows: 0, cost: 0) : finish(build(written))
     }
     let found = build(best.tree, limit: limit)
-    return finish(inOrder(wanted, limit, otherwise: found.node) ?? found)
+    let ordered = inOrder(wanted, planner.mayHope ? limit : nil, otherwise: found.node)
+    var node = finish(ordered ?? found)
+    if limit != nil, ordered != nil { planner.hasHoped = true }
+    if limit != nil, !planner.mayHope { node.startup = node.cost }
+    return node
   }
 
   private func finish(_ part: Part) -> PlanNode { planner.filtered(part.node, cluster.constant) }

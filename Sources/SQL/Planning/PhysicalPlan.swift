@@ -296,6 +296,7 @@ package struct PlannedStatement: Sendable {
   package var tablesOfLocks: [ObjectID] = []
   /// Whether it names `xmin` or `synod_version`.
   package var readsRowVersions = false
+  var hope: Hope?
 }
 
 extension PhysicalOperator {

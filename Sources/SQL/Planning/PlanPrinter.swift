@@ -11,8 +11,10 @@ struct PlanPrinter {
   let costs: Bool
   private let verbose: Bool
   var timing = true
-  /// The counters of EXPLAIN ANALYZE, by the identities of their nodes.
-  var instruments: [Int: InstrumentedSource] = [:]
+  /// What has run it, for EXPLAIN ANALYZE.
+  var measured: StatementRunner?
+  /// By the identities of their nodes.
+  private var instruments: [Int: InstrumentedSource] { measured?.state.instruments ?? [:] }
   private var output: [String] = []
   /// What the lines say, for EXPLAIN (FORMAT JSON).
   var records: [PlanRecord] = []
@@ -41,10 +43,21 @@ struct PlanPrinter {
 
   mutating func lines() -> [String] {
     output = []
+    emitAll(0, "")
+    guard let measured, let (runner, binder) = measured.secondPlan else { return output }
+    var second = PlanPrinter(runner.plan, binder, costs: costs, verbose: verbose)
+    let title = "Second Plan (\(measured.wasCutOff ? "answered" : "given up"))"
+    (second.measured, second.timing, second.heading) = (runner, timing, title)
+    second.emitAll(2, "->  ")
+    records += second.records
+    return output + ["  \(title)"] + second.output
+  }
+
+  private mutating func emitAll(_ depth: Int, _ arrow: String) {
     noteSubqueries(plan.columns.map(\.expression))
     // Subqueries and common tables are made before the main plan.
     switch plan.body {
-    case .query(let node): emit(node, 0, "")
+    case .query(let node): emit(node, depth, arrow)
     case .modification(let modification): emit(modification, 0)
     }
     let kept = keptCommonTables
@@ -77,7 +90,6 @@ struct PlanPrinter {
       output.append("  \(heading!)")
       emit(keys.plan, 2, "->  ")
     }
-    return output
   }
   /// Not all that were bound are run: some have become joins, and some are columns that nobody reads.
   private var usedSubqueries: Set<Int> = []

@@ -40,6 +40,7 @@ extension Planner {
       toBeat += Cost.slowCall * rows(scan.table) * fraction(filters.filter { !findsWords($0) }, of: scan)
     }
     if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
+      hasHoped = true
       // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
       toBeat = one.startup + (toBeat - one.startup) * min(1, max(limit, 1) / max(one.rows, 1)) / 4
     }

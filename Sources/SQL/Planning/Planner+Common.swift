@@ -46,9 +46,12 @@ extension Planner {
     case .query where inlined(id, []) != nil: break
     case .query(let query):
       let columns = query.columns.map(\.expression)
-      result.body = .query(plan(query.plan, needed: slots(columns)), columns: columns)
       result.reads = binder.freeSlots(ofCommonTable: id).sorted()
       result.recursions = binder.recursions(around: id)
+      let rows = repeatedly(if: !result.reads.isEmpty || !result.recursions.isEmpty) {
+        plan(query.plan, needed: slots(columns))
+      }
+      result.body = .query(rows, columns: columns)
     case .modification(let modification): result.body = .modification(planned(modification))
     }
     commonTables[id] = result

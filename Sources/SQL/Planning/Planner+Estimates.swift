@@ -10,8 +10,23 @@ extension Planner {
     }
     let (hits, tried, rest) = sample.hits(conditions)
     guard !tried.isEmpty else { return selectivity(together: rest) }
+    if hits.rowCount < 8, tried.count > 1, let place = tried.firstIndex(where: { choosesTenant($0, scan) }),
+      case let others = tried.filter({ !choosesTenant($0, scan) }), !others.isEmpty
+    {
+      // The sample has few rows of one tenant. Those of all tell better what the other conditions leave.
+      let (found, count) = (Double(hits.rowCount), Double(sample.count))
+      let apart = fraction([tried[place]], of: scan) * fraction(others, of: scan)
+      return selectivity(together: rest) * min(max(apart, (found - 2) / 2 / count), 2 * (found + 1) / count)
+    }
     return selectivity(together: rest)
       * SampledTable.fraction(hits.rowCount, of: sample.count, formula: selectivity(together: tried))
+  }
+
+  /// Whether it is an equality of the first of several columns of the primary key.
+  private func choosesTenant(_ condition: TypedExpression, _ scan: TableScan) -> Bool {
+    guard case let key = scan.table.primaryKeyColumns, key.count > 1, let (comparison, column, _) = condition.comparison
+    else { return false }
+    return comparison == .equal && column.withoutRelabel.columnSlot == scan.base + key[0] - 1
   }
 
   func sample(of scan: TableScan) -> SampledTable? {
@@ -32,7 +47,15 @@ extension Planner {
   func selectivity(together conditions: [TypedExpression]) -> Double {
     var product = 1.0
     var ends: [(subject: TypedExpression, isLower: Bool)] = []
+    var given = SlotSet()
     for condition in conditions {
+      // `tenant = $1 AND tenant = $2` is one value that is given twice.
+      if case .call(_, let sides) = condition.node, sides.count == 2, case .parameter = sides[1].node,
+        let slot = sides[0].withoutRelabel.columnSlot, condition.comparison?.0 == .equal
+      {
+        guard !given.contains(slot) else { continue }
+        given.insert(slot)
+      }
       product *= selectivity(condition)
       guard let (subject, isLower) = end(condition) else { continue }
       // Among thousands of conditions only those nearby are looked at.

@@ -26,7 +26,7 @@ extension Planner {
       for (other, leaf) in leaves.enumerated() where other != index { read.formUnion(leaf.reads.union(slots(leaf.on))) }
       dropMissing(&leaves[index], &conditions, read)
     }
-    useKnownValues(&leaves, &conditions)
+    let valuesLeft = useKnownValues(&leaves, &conditions)
     for condition in conditions {
       for leaf in leaves where leaf.kind == .inner {
         if let part = impliedPart(condition, leaf.slots) { conditions.append(part) }
@@ -34,7 +34,7 @@ extension Planner {
     }
     var cluster = JoinCluster(leaves, conditions, needed: needed) { [unowned self] in self.slots($0) }
     cluster.moveSemiJoins(toKeys: isKey)
-    return JoinPlanner(self, cluster).plan(wanted: wanted, limit: limit)
+    return JoinPlanner(self, cluster, valuesLeft: valuesLeft).plan(wanted: wanted, limit: limit)
   }
 
   /// - Parameter isDeep: false: the two sides of the join alone, each planned by itself.
@@ -51,35 +51,6 @@ extension Planner {
       leaves[index].reads = free.intersection(all).subtracting(leaves[index].slots)
     }
     return leaves
-  }
-
-  /// `b.id = 9 AND s.id = b.id` asks for 9 in s, too. Where s is a table an index finds that for b's row; what is computed, as
-  /// `(SELECT id, count(*) … GROUP BY id) s`, must know it before.
-  private func useKnownValues(_ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression]) {
-    var values: [FrameSlot: TypedExpression] = [:]
-    for condition in conditions {
-      guard let (comparison, a, b) = condition.comparison, comparison == .equal else { continue }
-      for (column, value) in [(a, b), (b, a)] where slots(value).isEmpty && !value.hasSubplan && !value.callsVolatile {
-        if let slot = column.columnSlot { values[slot] = value }
-      }
-    }
-    guard !values.isEmpty else { return }
-    for leaf in leaves.indices where leaves[leaf].plan.scannedTable == nil {
-      let own = leaves[leaf].slots
-      func known(_ condition: TypedExpression) -> TypedExpression {
-        guard let (comparison, a, b) = condition.comparison, comparison == .equal else { return condition }
-        for (column, other) in [(a, b), (b, a)] {
-          guard let slot = column.columnSlot, own.contains(slot), let value = other.columnSlot.flatMap({ values[$0] }),
-            let order = ValueOrder(column.type.id), order.isTransitive, order == ValueOrder(other.type.id),
-            order == ValueOrder(value.type.id)
-          else { continue }
-          return (try? binder.resolver.builtInCall("=", column, value, at: condition.position)) ?? condition
-        }
-        return condition
-      }
-      if leaves[leaf].kind == .inner { conditions = conditions.map(known) }
-      leaves[leaf].on = leaves[leaf].on.map(known)
-    }
   }
 
   // MARK: What belongs to a cluster
@@ -182,7 +153,7 @@ extension Planner {
     let rest = conditions.filter { condition in
       guard case .isNull(let subject, false) = condition.node, let slot = subject.columnSlot, leaf.slots.contains(slot)
       else { return true }
-      return !leaf.on.contains { $0.rejectsNulls([slot]) } && !(leaf.plan.scannedTable != nil && isNeverNull(slot))
+      return !leaf.on.contains { $0.rejectsNulls([slot]) } && !isNeverNull(subject, in: leaf.plan)
     }
     guard rest.count < conditions.count, rest.allSatisfy({ slots($0).isDisjoint(with: leaf.slots) }) else { return }
     conditions = rest
@@ -212,7 +183,7 @@ extension Planner {
   }
 
   /// Whether no two rows are equal in all of `known`.
-  private func areUnique(_ known: [TypedExpression], in rows: LogicalPlan) -> Bool {
+  func areUnique(_ known: [TypedExpression], in rows: LogicalPlan) -> Bool {
     guard !StackGuard.isLow else { return false }
     switch rows {
     case .filter(let input, _), .sort(let input, _): return areUnique(known, in: input)
@@ -230,15 +201,6 @@ extension Planner {
       }
     default: return false
     }
-  }
-
-  private func isNeverNull(_ slot: FrameSlot) -> Bool {
-    guard let (table, place) = tableColumn(slot) else { return false }
-    // A child need not have its parent's NOT NULL.
-    return table.primaryKeyColumns.contains(place + 1)
-      && binder.catalog.descendants(of: table).allSatisfy {
-        $0.column(named: table.columns[place].name)?.notNull == true
-      }
   }
 
   /// What `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` says of one relation alone: it is tested there already.

@@ -158,7 +158,7 @@ extension Planner {
     }
   }
 
-  private func isPure(_ query: BoundQuery) -> Bool { isPure(query.plan, query.columns.map(\.expression)) }
+  func isPure(_ query: BoundQuery) -> Bool { isPure(query.plan, query.columns.map(\.expression)) }
 
   private func readsSameRows(_ node: LogicalPlan) -> Bool {
     switch node {

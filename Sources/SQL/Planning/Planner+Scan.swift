@@ -57,13 +57,14 @@ extension Planner {
     for place in paths.indices {
       // What is in all of the order one way is not better the other.
       var isInOrder = false
+      let isReadToEnd = !mayHope && limit != nil && mayPassLate(paths[place])
       for reverse in [false, true] where !isInOrder {
         paths[place].path.reverse = reverse
         let order = wanted.isEmpty ? [] : self.order(of: scan, paths[place].path, wanted: wanted)
         let shared = Planner.shared(order, wanted)
         if reverse && shared == 0 { continue }
         isInOrder = shared == wanted.count
-        var (weight, lead) = (paths[place].weight, 0.0)
+        var (weight, lead) = (paths[place].weight, isReadToEnd ? 1.0 : 0)
         let startup = paths[place].path.listing.map { self.startup(of: $0, scan.table) } ?? 0
         if !wanted.isEmpty {
           // Rows that are equal in the keys that are in order are sorted together.
@@ -74,12 +75,12 @@ extension Planner {
           var taken = resulting
           if let limit, shared > 0 {
             taken = min(resulting, max(limit, 1) + group - 1)
-            lead = self.lead(of: paths[place], along: wanted[0], scan)
+            if !isReadToEnd { lead = self.lead(of: paths[place], along: wanted[0], scan) }
             weight *= lead + (1 - lead) * min(1, taken / max(resulting, 1))
             weight = min(paths[place].weight, startup + weight + unevenness(of: paths[place], among: paths, total))
           }
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
-        } else if let limit, resulting > limit {
+        } else if let limit, resulting > limit, !isReadToEnd {
           weight = min(weight, startup + weight * max(limit, 1) / resulting)
         }
         if !mayReadWhole, shared == 0, !paths[place].path.hasBounds, paths[place].path.index?.predicate == nil {
@@ -91,6 +92,7 @@ extension Planner {
     }
     if let skipping = skipScan(request, wanted: wanted, toBeat: best!.weight) { return skipping }
     var chosen = paths.remove(at: best!.place)
+    if limit != nil, !paths.isEmpty, mayPassLate(chosen) { hasHoped = true }
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
     chosen.path.reverse = best!.reverse
     return PlanNode(

@@ -39,7 +39,10 @@ extension Planner {
     let columns = limit == nil ? subquery.query.columns.map(\.expression) : []
     columns.forEach(noteAsked)
     let essence = essence(of: subquery)
-    var node = plan(essence, needed: slots(columns), limit: limit)
+    let recursions = binder.recursions(aroundSubquery: id)
+    var node = repeatedly(if: !subquery.outer.isEmpty || !recursions.isEmpty) {
+      plan(essence, needed: slots(columns), limit: limit)
+    }
     switch subquery.kind {
     case .exists, .quantified: node = thinned(node, of: essence, computed: columns)
     case .scalar, .array, .column: break
@@ -48,7 +51,7 @@ extension Planner {
       bound: subquery, plan: node, columns: columns, isConstant: subquery.outer.isEmpty,
       isJoined: joinedSubqueries.contains(id), keys: isAsked(id) ? keys(of: subquery, otherwise: node) : nil,
       memoize: isAsked(id) ? memoizePlan(of: subquery, columns: columns) : nil,
-      recursions: binder.recursions(aroundSubquery: id))
+      recursions: recursions)
   }
 
   /// What it costs to ask the correlated subqueries among `filters`, which leave so many rows: a search for each row, at least.

@@ -54,7 +54,7 @@ extension Planner {
     return (tree, plain)
   }
 
-  /// `EXISTS (…)`, `NOT EXISTS (…)`, `x IN (…)` as a semi or anti join over `input`; nil if it cannot be one.
+  /// `EXISTS (…)`, `NOT EXISTS (…)`, `x [NOT] IN (…)` as a semi or anti join over `input`; nil if it cannot be one.
   private func existenceJoin(_ condition: TypedExpression, _ input: LogicalPlan) -> LogicalPlan? {
     var isAnti = false
     var test = condition
@@ -69,7 +69,10 @@ extension Planner {
     var rows = essence(of: subquery)
     switch subquery.kind {
     case .exists: break
-    case .quantified(let comparisons, false, false) where !isAnti:
+    case .quantified(let comparisons, false, let negated):
+      isAnti = isAnti != negated
+      // Asked, its rows are kept for the statement; a join may have to read them each time.
+      guard !isAnti || isComputedOnce else { return nil }
       let hasNoTable = rows.slots.isEmpty && subquery.outer.isEmpty
       for (index, function) in comparisons.enumerated() {
         var column = subquery.query.columns[index].expression
@@ -79,6 +82,8 @@ extension Planner {
         }
         let equality = TypedExpression(.call(function, [arguments[index], column]), .bool, at: condition.position)
         guard equality.anyComparison?.0 == .equal else { return nil }
+        // With a null on either side, NOT IN is not true.
+        guard !isAnti || isNeverNull(arguments[index], in: input) && isNeverNull(column, in: rows) else { return nil }
         conditions.append(equality)
       }
     default: return nil

@@ -44,6 +44,9 @@ final class Planner {
   /// All that is read may then conflict, and to remember a row that an index names costs about as much as to search for it.
   var isSerializable = false
   var rowsRead = RowsRead.all
+  /// Whether a plan may count on coming across the rows for a limit soon, and whether one that was considered does.
+  var mayHope = true
+  var hasHoped = false
   var cursorFraction = 1.0
   var pureSubqueries: [Int: Bool] = [:]
   /// By the number of their routine; nil for those that are called.
@@ -69,6 +72,9 @@ final class Planner {
   var tablesOfLocks: [ObjectID] = []
   /// How many derived tables are being planned for lookups, one within the other.
   var lookupDepth = 0
+  /// Whether what is being planned may be computed time and again for another reason: see `repeatedly`.
+  private var isRepeated = false
+  var isComputedOnce: Bool { !isRepeated && lookupDepth == 0 }
   /// How many more may be, within two others.
   var deepLookupsLeft = 64
   /// While a lookup is planned for `ChosenKeys`: how many different values its column counts as having.
@@ -176,6 +182,14 @@ final class Planner {
     return replanningsLeft >= 0
   }
 
+  /// Plans what depends on the rows around it, or on the round of a recursion.
+  func repeatedly(if isSo: Bool = true, _ make: () -> PlanNode) -> PlanNode {
+    let before = isRepeated
+    isRepeated = before || isSo
+    defer { isRepeated = before }
+    return make()
+  }
+
   // MARK: Statements
 
   func plan(_ query: BoundQuery) -> PlannedStatement {
@@ -188,7 +202,9 @@ final class Planner {
       }
     var columns = query.columns
     for index in columns.indices { columns[index].expression = folded(columns[index].expression, for: root.rows) }
-    return finish(.query(root), columns)
+    var planned = finish(.query(root), columns)
+    planned.hope = Hope(planned, of: query, self)
+    return planned
   }
 
   func plan(_ modification: BoundModification) -> PlannedStatement {
@@ -393,7 +409,7 @@ final class Planner {
       return filtered(PlanNode(.common(id, slots: slots, name: name), rows: rows, cost: rows / 2), filters)
     case .recursive(let recursive):
       let initial = plan(recursive.initial, needed: slots(recursive.initialColumns))
-      let step = plan(recursive.step, needed: slots(recursive.stepColumns))
+      let step = repeatedly { plan(recursive.step, needed: slots(recursive.stepColumns)) }
       let rows = initial.rows * 10
       return filtered(
         PlanNode(.recursive(recursive, initial, step), rows: rows, cost: initial.cost + 10 * step.cost), filters)

@@ -200,14 +200,14 @@ extension SQLSession {
             if let reserve, unsafe reserve.keeps(row) { return }
             hasShown = true
             try sink.columns(runner.columns)
-            try reserve?.give(to: sink)
+            unsafe try reserve?.give(sink.row)
           }
           unsafe try sink.row(row)
         }
         if runner.returnsRows, !hasShown {
           hasShown = true
           try sink.columns(runner.columns)
-          try reserve?.give(to: sink)
+          unsafe try reserve?.give(sink.row)
         }
         return tag
       }
@@ -233,8 +233,11 @@ extension SQLSession {
         let runner = prepared.runner, !runner.isBusy,
         isPlannedForPath(prepared), isPlannedForSizes(prepared)
       {
-        if try lockTables(runner.lockedTables) { return runner }
-        continue
+        guard try lockTables(runner.lockedTables) else { continue }
+        guard runner.wasCutOff else { return runner }
+        let fresh = try StatementRunner(runner.plan, self, locking: runner.lockedTables)
+        (fresh.origin, prepared.runner) = (runner.origin, fresh)
+        return fresh
       }
       let binder = try binder(for: prepared)
       if prepared.hasOldTypes, prepared.stopsAtOldTypes {
@@ -245,6 +248,7 @@ extension SQLSession {
       let locked = plan.lockedTables
       guard try lockTables(locked) else { continue }
       let runner = try StatementRunner(plan, self, locking: locked, measuring: measurement == nil ? .none : .some)
+      runner.origin = PlanOrigin(of: plan, prepared, self)
       if let measurement {
         measurement.runner = runner
         measurement.printer = PlanPrinter(plan, binder, costs: true, verbose: false)

@@ -82,16 +82,13 @@ extension SQLSession {
         .featureNotSupported, "EXPLAIN of this statement is not supported", position: place(explain.position))
     }
     let start = monotonicNanoseconds()
-    func make(for values: ParameterValues?) throws(SQLError) -> (Binder, PlannedStatement) {
-      let binder = try makeBinder(parameterTypes: types)
-      (binder.variables, binder.transitions) = (prepared.variables, prepared.transitions)
-      binder.allowInlinedQueries()
-      return (binder, try SQLSession.plan(statement, binder, makePlanner(binder, values: values, reading: rowsRead)))
-    }
-    var (binder, plan) = try make(for: nil)
+    let origin = PlanOrigin(
+      statement: statement, types: types, variables: prepared.variables, transitions: prepared.transitions,
+      rowsRead: rowsRead, settings: settings.meaning)
+    var (binder, plan) = try origin.plan(self, for: nil)
     if var replanning = Replanning(plan), mayPlanForValues, !values.isEmpty {
-      let other = try make(for: .given(values))
-      if replanning.takes(other.1) { (binder, plan) = other }
+      let other = try origin.plan(self, for: .given(values))
+      if replanning.takes(other.plan) { (binder, plan) = other }
     }
     let planned = monotonicNanoseconds()
     var printer = PlanPrinter(plan, binder, costs: costs, verbose: verbose)
@@ -105,9 +102,10 @@ extension SQLSession {
         definition.explained = runner
         _ = try definition.run(.createTableAs(made))
       } else {
+        if rowsRead == .all { runner.origin = origin }
         _ = unsafe try runner.run(self, values) { (_) throws(SQLError) in }
       }
-      printer.instruments = runner.state.instruments
+      printer.measured = runner
       printer.timing = timing
     }
     if format != .text {

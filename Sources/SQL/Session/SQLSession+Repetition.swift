@@ -45,14 +45,15 @@ extension SQLSession {
 
 /// The first rows of an answer, until they are too many to wait.
 final class RowReserve {
-  /// About what goes out in one write.
-  private static let limitBytes = 32 << 10
   private let rows: RowStore
   private let width: Int
 
-  init(_ columns: [ColumnDescription]) {
+  var count: Int { rows.count }
+
+  /// - Parameter limitBytes: by default about what goes out in one write.
+  init(_ columns: [ColumnDescription], limitBytes: Int = 32 << 10) {
     width = columns.count
-    rows = RowStore(width: columns.count, limitBytes: RowReserve.limitBytes)
+    rows = RowStore(width: columns.count, limitBytes: limitBytes)
   }
 
   /// False if there is no more room: then the rows are to be given, and this one after them.
@@ -63,11 +64,11 @@ final class RowReserve {
     return true
   }
 
-  func give(to sink: any ResultSink) throws(SQLError) {
+  func give(_ take: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void) throws(SQLError) {
     let row = ValueBuffer(width)
     for index in 0..<rows.count {
       for column in 0..<width { row[column] = rows.value(index, column) }
-      try unsafe sink.row(row.buffer)
+      try unsafe take(row.buffer)
     }
     rows.removeAll()
   }

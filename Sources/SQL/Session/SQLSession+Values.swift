@@ -117,6 +117,7 @@ extension SQLSession {
     let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values, reading: prepared.rowsRead))
     guard kept.replanning?.takes(plan) == true else { return kept }
     let runner = try StatementRunner(plan, self, locking: kept.lockedTables, measuring: kept.state.measuring)
+    runner.origin = PlanOrigin(of: plan, prepared, self)
     measurement?.runner = runner
     measurement?.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
     return runner
@@ -143,7 +144,7 @@ extension PlannedStatement {
   }
 
   /// Tells plans apart that read by other indexes or bounds, or put rows together in another way.
-  fileprivate var shape: Int {
+  var shape: Int {
     var hasher = Hasher()
     for root in roots {
       root.visit { node in

@@ -184,6 +184,7 @@ struct Settings: Sendable {
       make(
         "synod.report_session_token", .boolean, "off",
         "Reports synod.session_token after each commit (always with synod.read_consistency = session)."),
+      make("synod.second_plans", .boolean, "on", "Tries another plan where the rows for a limit come late."),
       make("synod.session_token", .text, "", "Names what this session has seen, for a session on another node."),
       make("synchronize_seqscans", .boolean, "on", "Enable synchronized sequential scans."),
       make(

@@ -135,7 +135,7 @@ final class Measurement {
   /// The plan with the times so far.
   func plan(_ duration: Int64) -> String? {
     guard let runner, var printer else { return nil }
-    printer.instruments = runner.state.instruments
+    printer.measured = runner
     return printer.tree([("Execution Time", PlanPrinter.milliseconds(duration * 1000))]).written(as: .json)
   }
 }

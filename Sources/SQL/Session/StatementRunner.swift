@@ -29,6 +29,12 @@ final class StatementRunner {
   private(set) var isBusy = false
   /// Nil where its plan is good for all values of its parameters.
   @safe @exclusivity(unchecked) var replanning: Replanning?
+  /// Set where its plan has a `Hope`.
+  var origin: PlanOrigin?
+  /// A second plan has answered while its operators were in the middle of their work: its plan gets new ones.
+  var wasCutOff = false
+  /// Where it measures: the one that was tried last.
+  var secondPlan: (runner: StatementRunner, binder: Binder)?
   /// Who has it open, from `open` to `close`, or to the session's end. A weak reference would slow down every other.
   unowned(unsafe) var reader: SQLSession?
   /// Of a suspended query that calls stable functions, until that is closed.
@@ -78,6 +84,17 @@ final class StatementRunner {
   /// - Parameter limit: a query that changes no rows ends behind so many.
   func run(
     _ session: SQLSession, _ parameters: [Datum], lending lent: ValueBuffer? = nil, atMost limit: Int = .max,
+    _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
+  ) throws(SQLError) -> String {
+    guard let hope = plan.hope, let origin else {
+      return unsafe try runAlone(session, parameters, lending: lent, atMost: limit, row)
+    }
+    return unsafe try PlanRace(self, session, origin, hope, atMost: limit).run(parameters, lending: lent, row)
+  }
+
+  /// The same by its own plan, however long that takes.
+  func runAlone(
+    _ session: SQLSession, _ parameters: [Datum], lending lent: ValueBuffer?, atMost limit: Int,
     _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> String {
     isBusy = true

@@ -40,6 +40,8 @@ import Testing
     ("note FROM part WHERE whole = k ORDER BY place DESC", true),
     ("count(*) FROM part WHERE whole = k", true),
     ("note FROM part WHERE whole = k / 3 AND place = -k", true),
+    // Without an index.
+    ("note FROM t WHERE d = k ORDER BY id DESC LIMIT 2", true),
     ("code FROM t WHERE c = k ORDER BY note", false),
     ("code FROM t WHERE d = k AND id % 2 = 0", false),
     ("note FROM part WHERE whole = k AND place < -3 * k", false),
@@ -56,6 +58,25 @@ import Testing
       _ = session.lines("RESET enable_memoize")
       #expect(searched.count == 1501 && session.lines("EXECUTE q") == searched)
     }
+  }
+
+  @Test(arguments: ["id", "indexed", "plain"])
+  func oneTenantsRowsAreEnough(_ column: String) {
+    _ = session.lines(
+      """
+      CREATE TABLE own (tenant text, id int, indexed int, plain int, PRIMARY KEY (tenant, id));
+      INSERT INTO own SELECT t, i, i + t, i - t FROM generate_series(1, 30) t, generate_series(1, 400) i;
+      CREATE INDEX ON own (tenant, indexed); ANALYZE own
+      """)
+    // The last rows ask for another.
+    let query = """
+      SELECT (SELECT (id, indexed, plain) FROM own WHERE tenant = t AND \(column) = k)
+      FROM (SELECT i * 797 % 1511 AS k, nullif(1 + i / 880, i - 800)::text AS t FROM generate_series(1, 900) i OFFSET 0) o
+      """
+    #expect(session.lines("EXPLAIN ANALYZE \(query)").contains { $0.hasSuffix("Hashed Rows: 400") })
+    let hashed = session.lines(query)
+    _ = session.lines("SET enable_memoize = off")
+    #expect(hashed.count == 901 && hashed == session.lines(query))
   }
 
   @Test(arguments: [

@@ -162,6 +162,7 @@ final class ListScanSource: TableSource {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, tester.abridged) }
       if let row = unsafe try neighbours?.row(key, transaction) { return row }
     }
+    try spend(Planner.Cost.fetch)
     let row = unsafe try ahead.row(key, at: place, before: found.count, transaction, tester.abridged) {
       $1.copy(reader.key(of: found[$0]))
     }

@@ -1,0 +1,77 @@
+import SQL
+import Testing
+
+/// Tables whose keys begin with a tenant, which a query names once.
+@Suite struct KnownValueTests {
+  private let test: TestSQL
+  private let session: SQLSession
+  private static let own = "s.tenant = c.tenant AND s.client = c.id"
+
+  init() throws {
+    test = try TestSQL()
+    session = test.session()
+    _ = session.lines(
+      """
+      CREATE TABLE client (tenant int, id int, city int, PRIMARY KEY (tenant, id));
+      CREATE TABLE sale (tenant bigint, id int, client int, total int, PRIMARY KEY (tenant, id));
+      INSERT INTO client SELECT i % 10, i, nullif(i % 7, 0) FROM generate_series(0, 299) i;
+      INSERT INTO sale SELECT i % 10, i, i % 250, i % 13 FROM generate_series(0, 3999) i;
+      CREATE INDEX ON sale (tenant, client); ANALYZE
+      """)
+  }
+
+  private func plan(_ query: String) -> String { session.lines("EXPLAIN \(query)").joined(separator: "\n") }
+
+  @Test(arguments: [
+    "JOIN sale s ON \(own) WHERE", "LEFT JOIN sale s ON \(own) AND total = 1 WHERE",
+    "FULL JOIN sale s ON \(own) WHERE", "JOIN sale s ON \(own) WHERE s.tenant = 3 AND",
+    "JOIN sale s ON \(own) WHERE s.tenant = 4 AND", "JOIN sale s ON \(own) WHERE c.id = 13 AND",
+    "LEFT JOIN sale s ON \(own) WHERE s.id IS NULL AND",
+    "WHERE EXISTS (SELECT FROM sale s WHERE \(own)) AND", "WHERE NOT EXISTS (SELECT FROM sale s WHERE \(own)) AND",
+    "LEFT JOIN sale s ON \(own) LEFT JOIN client d ON d.tenant = s.tenant AND d.city = s.total WHERE",
+    // Of a client without sales, `s.tenant` is null and not 3.
+    "LEFT JOIN sale s ON \(own) LEFT JOIN client d ON d.tenant = s.tenant AND d.city = c.city WHERE",
+    "LEFT JOIN sale s ON \(own) LEFT JOIN sale d ON d.tenant = s.tenant AND d.client = s.client WHERE c.id = 293 AND",
+    "LEFT JOIN sale s ON \(own) WHERE NOT EXISTS (SELECT FROM client d WHERE d.tenant = s.tenant AND d.id = c.id) AND",
+    // What a left join compares says nothing of its left side.
+    "JOIN client d ON d.city = c.city LEFT JOIN sale s ON \(own) AND s.tenant = d.tenant WHERE",
+    "JOIN client d ON d.city = c.city LEFT JOIN sale s ON \(own) AND d.tenant = c.tenant WHERE",
+  ])
+  func rowsAreThoseOfAnUnknownTenant(_ joins: String) {
+    let query = "SELECT * FROM client c \(joins) c.tenant"
+    _ = session.lines("PREPARE q AS \(query) = $1")
+    let expected = session.lines("\(query) + 0 = 3").sorted()
+    for known in ["\(query) = 3", "\(query) = (SELECT 3)", "EXECUTE q (3)"] {
+      let isSame = session.lines(known).sorted() == expected
+      #expect(isSame, "\(plan(known))")
+    }
+  }
+
+  @Test(arguments: ["bigint", "text", "varchar(9)", "numeric"])
+  func eachTableIsReadWithinTheTenant(_ type: String) {
+    _ = session.lines(
+      "ALTER TABLE client ALTER tenant TYPE \(type); ALTER TABLE sale ALTER tenant TYPE \(type); ANALYZE")
+    let query = "SELECT * FROM client c JOIN sale s ON \(Self.own) WHERE c.tenant = '3'"
+    let page = plan("\(query) ORDER BY s.id DESC LIMIT 2")
+    #expect(page.contains("Backward using sale_pkey") && !page.contains("Sort"), "\(page)")
+    // 400, although its clients are a tenth of all.
+    #expect(250...600 ~= plan(query).firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0, "\(plan(query))")
+  }
+
+  @Test(arguments: [
+    ("id NOT IN (SELECT id * 1 FROM sale WHERE total = 1)", false),
+    ("id NOT IN (SELECT id FROM sale WHERE total = 1)", true),
+    ("NOT (tenant, id) IN (SELECT tenant, id FROM sale WHERE total = 1)", true),
+    ("id NOT IN (SELECT city FROM client)", false), ("id NOT IN (SELECT city FROM client WHERE city > 2)", true),
+    ("city NOT IN (SELECT id FROM sale WHERE total = 1)", false),
+    ("id NOT IN (SELECT s.id FROM client c LEFT JOIN sale s ON \(own) AND total = 1)", false),
+    ("id NOT IN (SELECT id FROM sale WHERE total = 1 GROUP BY ROLLUP (id))", false),
+    ("(SELECT true FROM client d WHERE d.id = client.id AND d.id NOT IN (SELECT id FROM sale))", false),
+    ("other NOT IN (SELECT id FROM sale WHERE total = 1)", false),
+  ])
+  func notInIsAJoinWithoutNulls(_ condition: String, isJoin: Bool) {
+    let query = "SELECT count(*), sum(id) FROM client LEFT JOIN client o (t, other, c) ON other = city WHERE"
+    #expect(plan("\(query) \(condition)").contains("Anti Join") == isJoin)
+    #expect(session.lines("\(query) \(condition)") == session.lines("\(query) (\(condition))::int = 1"))
+  }
+}
