@@ -1,7 +1,9 @@
 """Tables for statements/shops.sql: 40 shops with 2,000 buyers and 10,000 purchases each, and 400,000 readings of 2,000 meters."""
 
 SCHEMA = """
-DROP TABLE IF EXISTS shop_buyer, shop_purchase, meter, meter_reading CASCADE;
+DROP TABLE IF EXISTS shop_owner, shop_buyer, shop_purchase, meter, meter_reading CASCADE;
+CREATE TABLE shop_owner (shop int PRIMARY KEY, name text);
+INSERT INTO shop_owner SELECT i, md5(i::text) FROM generate_series(0, 39) i;
 CREATE TABLE shop_buyer (shop int, id int, email text, city int, PRIMARY KEY (shop, id));
 CREATE TABLE shop_purchase (shop int, id int, buyer int NOT NULL, city int, total int, PRIMARY KEY (shop, id));
 INSERT INTO shop_buyer SELECT i % 40, i, md5(i::text), i % 997 FROM generate_series(0, 79999) i;

@@ -36,3 +36,6 @@ SELECT r.id, value FROM meter_reading r JOIN meter m ON m.id = r.meter WHERE sta
 
 -- 12 the last of old rows
 SELECT max(made) FROM meter_reading WHERE meter = ANY (ARRAY(SELECT id FROM meter WHERE state = 'retired'));
+
+-- 13 the last partners of one row
+SELECT name, p.id, total FROM shop_owner o JOIN shop_purchase p USING (shop) WHERE o.shop = 5 ORDER BY p.id DESC LIMIT 20;

@@ -279,17 +279,44 @@ final class JoinPlanner {
     var best: Part?
     for index in cluster.leaves.indices where order.relations[index].requires == 0 {
       let taken = limit.map { min(1, $0 / max(otherwise.rows, 1)) }
-      if let found = inOrder(from: index, wanted, taken: taken, toBeat: toBeat) { (best, toBeat) = found }
+      // The first keys are enough: rows that are equal in those are sorted together.
+      let own = Array(wanted.prefix { planner.slots($0.expression).isSubset(of: cluster.leaves[index].slots) })
+      guard wanted.isEmpty || !own.isEmpty else { continue }
+      // That reads nothing in vain, and the one row may have far more partners than the average.
+      if let taken, let first = behindOneRow(index, in: own, taken: taken, limit: limit),
+        let found = inOrder(from: first, wanted, taken: taken, toBeat: 1.6 * toBeat)
+      {
+        return found.0
+      }
+      let first = part(index, leading(index, in: own, taken: taken, toBeat: toBeat))
+      if let found = inOrder(from: first, wanted, taken: taken, toBeat: toBeat) { (best, toBeat) = found }
     }
     return best
   }
 
+  /// A row that its key finds, and its partners in a table along an index that has them in order: one person's last tasks.
+  private func behindOneRow(_ relation: Int, in keys: [SortKey], taken: Double, limit: Double?) -> Part? {
+    let leaf = cluster.leaves[relation]
+    func isOne(_ other: Int) -> Bool {
+      guard case .scan(let plan) = bases[other].kind, plan.path.isPoint else { return false }
+      return other != relation && order.relations[other].requires == 0 && order.isHashed(bit(other), bit(relation))
+    }
+    guard !keys.isEmpty, leaf.plan.scannedTable != nil, let one = cluster.leaves.indices.first(where: isOne) else {
+      return nil
+    }
+    let join = join(part(one, bases[one]), part(relation, bases[relation]), limit: limit)
+    let rows = planner.plan(
+      leaf.plan, needed: join.needed, filters: leaf.filters + join.conditions, wanted: keys,
+      limit: max(1, taken * join.rows))
+    guard planner.isLookup(rows) else { return nil }
+    var node = loop(join, bases[one], rows, leaf.slots)
+    (node.order, node.startup) = (rows.order, bases[one].cost + rows.startup)
+    return part(node, of: join)
+  }
+
   /// - Parameter taken: the fraction of the rows that will be read, if that is known.
-  private func inOrder(from first: Int, _ wanted: [SortKey], taken: Double?, toBeat: Double) -> (Part, cost: Double)? {
-    // The first keys are enough: rows that are equal in those are sorted together.
-    let own = Array(wanted.prefix { planner.slots($0.expression).isSubset(of: cluster.leaves[first].slots) })
-    guard wanted.isEmpty || !own.isEmpty else { return nil }
-    var found = part(first, leading(first, in: own, taken: taken, toBeat: toBeat))
+  private func inOrder(from first: Part, _ wanted: [SortKey], taken: Double?, toBeat: Double) -> (Part, cost: Double)? {
+    var found = first
     let shared = Planner.shared(found.node.order, wanted)
     guard shared == wanted.count || shared > 0 && taken != nil else { return nil }
     let keys = Array(wanted.prefix(shared))

@@ -62,7 +62,7 @@ extension Planner {
   }
 
   /// Whether a scan reads other rows for each row of the left side.
-  private func isLookup(_ node: PlanNode) -> Bool {
+  func isLookup(_ node: PlanNode) -> Bool {
     switch node.kind {
     case .scan(let plan):
       guard node.hasBounds else { return false }

@@ -116,6 +116,19 @@ import Testing
     #expect(found.contains("7"), "\(found)")
   }
 
+  @Test(arguments: ["p.id = 7", "p.name = md5('7')"])
+  func thePartnersOfOneRowComeInOrder(_ one: String) {
+    _ = session.lines("CREATE UNIQUE INDEX ON person (name); CREATE INDEX ON task (person, made)")
+    for key in ["t.id", "t.made"] {
+      let rows = """
+        SELECT \(key), p.name, o.name FROM person p JOIN task t ON t.person = p.id LEFT JOIN task o ON o.id = t.made
+        WHERE \(one) AND t.score <> p.score
+        """
+      compare(rows)
+      #expect(mostRows("\(rows) ORDER BY 1 DESC LIMIT 3") == 3, "\(plan("\(rows) ORDER BY 1 DESC LIMIT 3"))")
+    }
+  }
+
   @Test func aSortByPartsBeginsWithShortOnes() {
     #expect(mostRows("SELECT * FROM task ORDER BY made DESC, name LIMIT 2") < 12)
   }
