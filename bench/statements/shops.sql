@@ -20,7 +20,7 @@ SELECT count(*) FROM shop_buyer b WHERE shop = 5 AND EXISTS (SELECT FROM shop_pu
 SELECT max((SELECT sum(total) FROM shop_purchase p WHERE p.shop = b.shop AND p.buyer = b.id)) FROM shop_buyer b WHERE shop = 5;
 
 -- 7 a subquery without an index
-SELECT sum((SELECT max(value) FROM meter_reading r WHERE r.value = m.id)) FROM meter m WHERE id < 100;
+SELECT sum((SELECT max(meter) FROM meter_reading r WHERE r.value = m.id)) FROM meter m WHERE id < 100;
 
 -- 8 NOT IN for a few rows
 SELECT count(*) FROM meter WHERE place = 499 AND id NOT IN (SELECT meter FROM meter_reading WHERE value < 100);

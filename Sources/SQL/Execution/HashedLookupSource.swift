@@ -114,10 +114,10 @@ final class HashedLookupSource: RowSource {
 }
 
 extension ScanPlan {
-  fileprivate typealias Equality = (place: Int, value: TypedExpression)
+  typealias Equality = (place: Int, value: TypedExpression)
 
-  /// The columns that its filter compares with those of other rows.
-  fileprivate var testedEqualities: [Equality] {
+  /// Of a table that is read in its own order: the columns that its filter compares with those of other rows.
+  var testedEqualities: [Equality] {
     guard let filter, !path.isPoint, path.index == nil else { return [] }
     let own = scan.columnSlots
     let found = filter.conjuncts.compactMap { part -> Equality? in

@@ -410,7 +410,7 @@ final class TableScanSource: TableSource {
       unsafe position = 0
       unsafe rowCount = count
       seen &+= count
-      effort += Double(count) * Planner.Cost.test
+      effort += Double(count) * (isSifted ? Planner.Cost.test : 1)
       if sample != nil { for row in 0..<count { sample!.offer(unsafe Bytes(rows.value(row))) } }
       if isSifted {
         passedPosition = 0
@@ -552,6 +552,7 @@ final class IndexScanSource: TableSource {
     // A few rows for each key of a short list end before a trial has paid.
     if fetchCount > NeighbourRows.leastRows &+ 4 &* min(nextRange &- 1, NeighbourRows.leastRows) {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
+      try tick(Int32(Planner.Cost.neighbour - 1))
       if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
     }
     try spend(Planner.Cost.fetch)

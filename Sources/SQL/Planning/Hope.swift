@@ -9,6 +9,8 @@ struct Hope: Sendable {
   let rows: Double
   /// Up to this effort, to plan again would take a good part of its time.
   let patience: Double
+  /// What it is expected to cost if there are no rows.
+  let mostCost: Double
 
   init?(_ plan: PlannedStatement, of query: BoundQuery, _ planner: Planner) {
     guard planner.hasHoped, case .query(let root) = plan.body, root.rows <= Self.mostRows, !planner.binder.mayPass,
@@ -16,8 +18,14 @@ struct Hope: Sendable {
       !planner.hasSlowCalls(query)
     else { return nil }
     rows = root.rows
-    var scans = 0
-    for tree in plan.roots { tree.visit { if case .scan = $0.kind { scans += 1 } } }
+    var (scans, most) = (0, 0.0)
+    for tree in plan.roots {
+      tree.visit { node in
+        if case .scan = node.kind { scans += 1 }
+        most = max(most, node.cost)
+      }
+    }
+    mostCost = most
     patience = 2 * plan.cost + 4 * Replanning.planningCost * Double(scans)
   }
 }

@@ -173,7 +173,8 @@ final class JoinPlanner {
     let (covered, matches) = partners(leaf, base)
     switch leaf.kind {
     case .semi: return max(0.001, covered * min(1, matches))
-    case .anti: return max(0.05, 1 - covered * min(1, matches))
+    // What is joined or computed may have far fewer keys than rows.
+    case .anti: return max(leaf.plan.scannedTable == nil ? 0.3 : 0.05, 1 - covered * min(1, matches))
     default: return max(1, covered * matches)
     }
   }

@@ -110,6 +110,8 @@ package struct AccessPath: Sendable {
   package var isKeyList = false
   /// The conditions that the bounds stand for, for EXPLAIN.
   package var conditions: [TypedExpression] = []
+  /// What its first columns equal, as far as those are single values.
+  var equalValues: [TypedExpression] { equal.compactMap { if case .equal(let value) = $0 { value } else { nil } } }
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
     !equal.isEmpty || lower != nil || upper != nil || skipsNulls || listing != nil || overlapped != nil

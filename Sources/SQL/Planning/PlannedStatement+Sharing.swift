@@ -37,8 +37,9 @@ extension PlannedStatement {
     guard isPlain, scans.count <= Self.mostScans else { return nil }
     if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
     if scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) { return .likely }
+    let bounds = scans.flatMap(\.plan.path.equalValues).filter(\.hasParameter)
     guard roots.reduce(0, { $0 + $1.cost }) <= max(Self.mostCost, Double(scans.count) * Replanning.planningCost),
-      scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, statistics) })
+      scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, bounds, statistics) })
     else { return nil }
     return scans.allSatisfy(\.plan.path.hasBounds) ? .likely : .withWholeTables
   }
@@ -64,12 +65,22 @@ extension PlannedStatement {
   }
 
   /// Whether it reads about as many rows whatever the parameters are, and no other way would for some of them read fewer.
-  private static func readsAlike(_ plan: ScanPlan, _ statistics: StatisticsStore) -> Bool {
+  ///
+  /// - Parameter bounds: what any table of the statement is searched by.
+  private static func readsAlike(_ plan: ScanPlan, _ bounds: [TypedExpression], _ statistics: StatisticsStore) -> Bool {
     let (path, table) = (plan.path, plan.scan.table)
     if path.isPoint || path.isKeyList { return true }
-    guard path.conditions.contains(where: \.hasParameter) else {
+    // A lookup is told the tenant that the join has begun with: see Planner+KnownValues.swift.
+    let isLookup = path.equalValues.contains { $0.contains(\.isColumn) }
+    func isOwn(_ condition: TypedExpression, amongBounds count: Int) -> Bool {
+      guard isLookup, let (_, value) = condition.equated else { return condition.hasParameter }
+      return condition.hasParameter && bounds.count { $0.isSame(as: value) } <= count
+    }
+    guard path.conditions.contains(where: { isOwn($0, amongBounds: 1) }) else {
       // For a rare value it may be better to begin with this table.
-      let compared = [plan.filter, plan.entryFilter].flatMap { $0?.conjuncts ?? [] }.filter(\.hasParameter)
+      let compared = [plan.filter, plan.entryFilter].flatMap { $0?.conjuncts ?? [] }.filter {
+        isOwn($0, amongBounds: 0)
+      }
       return compared.isEmpty || path.hasBounds && !compared.contains { mayBeIndexed($0, plan.scan) }
     }
     let keys = (path.index ?? table.primaryIndex)?.keys.prefix(path.equal.count) ?? []

@@ -2,7 +2,7 @@ internal import Values
 
 // `a.x = 9 AND b.x = a.x` asks for 9 in b, too. That takes the place of the equality
 //
-// 1. where b is computed, as `(SELECT x, count(*) … GROUP BY x) b`, or partitioned: it must know the value before it is read;
+// 1. where b is computed, as `(SELECT x, count(*) … GROUP BY x) b`, or partitioned by x: it must know the value before it is read;
 // 2. where x is only a part of what joins them, as the tenant in `b.tenant = a.tenant AND b.id = a.b`: then each table has the
 //    tenant's rows together, and the join may begin with any of them.
 //
@@ -40,7 +40,7 @@ extension Planner {
       if isPart { fixed[first].append(condition) }
       for (link, end) in reached {
         let leaf = link.ends[end].leaf
-        guard isPart || leaves[leaf].plan.scannedTable?.table.isPartitioned ?? true,
+        guard isPart || mustKnow(link.ends[end].slot, leaves[leaf]),
           let own = equality(link, end, with: value)
         else { continue }
         if isPart { fixed[leaf].append(own) }
@@ -55,6 +55,11 @@ extension Planner {
     }
     for place in repeated.sorted(by: >) { conditions.remove(at: place) }
     return valuesLeft(links, leaves, fixed)
+  }
+
+  private func mustKnow(_ slot: FrameSlot, _ leaf: JoinLeaf) -> Bool {
+    guard let scan = leaf.plan.scannedTable else { return true }
+    return scan.table.partitionKey?.parts.contains { $0.column == slot - scan.base + 1 } ?? false
   }
 
   /// Of `column = value`, where that is the same for all rows.

@@ -66,7 +66,11 @@ extension Planner {
     switch node.kind {
     case .scan(let plan):
       guard node.hasBounds else { return false }
-      // Bounds that do not depend on the left row would make it read the same rows again and again.
+      // One tenant's rows may be so few that no index beats going over them.
+      if !plan.path.equal.isEmpty, plan.path.equal.allSatisfy(\.isSingle), !plan.testedEqualities.isEmpty {
+        return true
+      }
+      // Other bounds that do not depend on the left row would make it read the same rows again and again.
       let own = plan.scan.slots
       return plan.path.conditions.contains { !slots($0).isSubset(of: own) }
     case .system(let scan): return scan.keys.contains { !slots($0.value).isEmpty }

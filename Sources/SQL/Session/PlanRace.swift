@@ -61,7 +61,8 @@ final class PlanRace {
   /// Of the first plan; nil once they are given.
   private var held: RowReserve?
   private var second: (binder: Binder, plan: PlannedStatement)?
-  private var tries = 0
+  /// The effort that its last try has had.
+  private var allowed = 0.0
   /// All rows of the second plan.
   private var answer: RowReserve?
 
@@ -106,16 +107,18 @@ final class PlanRace {
       guard let (binder, plan) = second else { return .infinity }
       // What the missing rows will cost at this rate; but the table may end any time.
       let missing = min(hope.rows, Double(limit)) - Double(held.count)
-      let rest = effort * (missing < 1 ? 1 : min(2, missing / Double(held.count + 1)))
+      var rest = effort * (missing < 1 ? 1 : min(2, missing / Double(held.count + 1)))
+      if effort < hope.mostCost { rest = min(rest, hope.mostCost - effort) }
       guard case let cost = plan.cost, rest >= cost else { return 1.25 * effort }
       // One that was misjudged once gets a part of what the first has had, ever more rarely.
-      answer = try rows(of: plan, binder, within: tries == 0 ? max(effort, 1.5 * cost) : effort / 2)
+      allowed = allowed == 0 ? max(effort, 2.5 * cost) : effort / 2
+      answer = try rows(of: plan, binder, within: allowed)
     } catch {
       if Self.lastingErrors.contains(error.state.rawValue.prefix(2)) { throw error }
       return .infinity
     }
     guard answer == nil else { throw Self.cutOff }
-    return (tries == 1 ? 12 : 4) * effort
+    return 6 * allowed
   }
 
   /// Nil where there is no other way.
@@ -141,7 +144,6 @@ final class PlanRace {
       isOverdue = true
       throw Self.cutOff
     }
-    tries += 1
     if runner.state.isInstrumented { first.secondPlan = (runner, binder) }
     do throws(SQLError) {
       _ = unsafe try runner.runAlone(session, [], lending: first.state.parameters, atMost: limit) {

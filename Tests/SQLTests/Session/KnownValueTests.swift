@@ -58,6 +58,14 @@ import Testing
     #expect(250...600 ~= plan(query).firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0, "\(plan(query))")
   }
 
+  @Test func oneClientsSalesHaveOnePlanForAllTenants() {
+    for id in 1...6 {
+      _ = session.lines(
+        "SELECT total FROM client c JOIN sale s ON \(Self.own) WHERE c.tenant = \(id) AND c.id = \(10 + id)")
+    }
+    #expect(session.sharedPlanRuns == 5)
+  }
+
   @Test(arguments: [
     ("id NOT IN (SELECT id * 1 FROM sale WHERE total = 1)", false),
     ("id NOT IN (SELECT id FROM sale WHERE total = 1)", true),
