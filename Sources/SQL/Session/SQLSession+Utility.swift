@@ -278,7 +278,7 @@ extension SQLSession {
         position: place(prepare.name.position))
     }
     var types: [SQLType] = []
-    for type in prepare.types { types.append(try TypeBinding.type(type)) }
+    for type in prepare.types { types.append(try TypeBinding.type(type).unmodified) }
     var writer = SQLWriter()
     writer.statement(prepare.statement)
     let statement = PreparedStatement(

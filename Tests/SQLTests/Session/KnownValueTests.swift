@@ -58,7 +58,14 @@ import Testing
     #expect(250...600 ~= plan(query).firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0, "\(plan(query))")
   }
 
+  @Test func aParameterIsNotRoundedToItsDeclaredType() {
+    _ = session.lines("PREPARE q (numeric(4, 0), varchar(2)) AS SELECT $2 || count(*) FROM client WHERE tenant = $1")
+    #expect(session.lines("EXECUTE q (3.4, 'found ')").contains("found 0"))
+  }
+
   @Test func oneClientsSalesHaveOnePlanForAllTenants() {
+    // Some clients stand out, so that a parameter for the client could need a plan of its own.
+    _ = session.lines("UPDATE sale SET client = tenant WHERE id % 3 = 0; ANALYZE")
     for id in 1...6 {
       _ = session.lines(
         "SELECT total FROM client c JOIN sale s ON \(Self.own) WHERE c.tenant = \(id) AND c.id = \(10 + id)")
