@@ -27,6 +27,8 @@ final class SubplanRunner {
   private let probe: ValueBuffer
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
+  /// How often its plan was opened since `forget`.
+  private(set) var questions = 0
 
   init(_ planned: PlannedSubquery, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
@@ -38,6 +40,7 @@ final class SubplanRunner {
   }
 
   func forget() {
+    questions = 0
     isKnown = false
     constant = nil
     resultArena.reset()
@@ -69,6 +72,7 @@ final class SubplanRunner {
   }
 
   private func prepare() throws(SQLError) -> RowSource {
+    questions &+= 1
     evaluator.refresh()
     if let source { return source }
     guard planned.hasPlan else { throw SQLError(.internalError, "a subquery that is planned as a join was asked") }

@@ -26,7 +26,7 @@ struct Hope: Sendable {
       }
     }
     mostCost = most
-    patience = 2 * plan.cost + 4 * Replanning.planningCost * Double(scans)
+    patience = 2 * plan.cost(asking: []) + 4 * Replanning.planningCost * Double(scans)
   }
 }
 
@@ -66,11 +66,13 @@ extension Planner {
 }
 
 extension PlannedStatement {
-  /// With each subquery asked once.
-  var cost: Double {
-    subqueries.reduce(roots.reduce(0) { $0 + $1.cost }) { cost, subquery in
-      guard case .exists = subquery.bound.kind, !subquery.isJoined else { return cost }
-      return cost - subquery.plan.cost + subquery.plan.cost(of: 1)
+  /// - Parameter questions: how often each subquery is asked, if more than once.
+  func cost(asking questions: [Int]) -> Double {
+    var cost = roots.reduce(0) { $0 + $1.cost }
+    for (id, subquery) in subqueries.enumerated() where !subquery.isJoined {
+      let each = if case .exists = subquery.bound.kind { subquery.plan.cost(of: 1) } else { subquery.plan.cost }
+      cost += each * Double(id < questions.count ? max(questions[id], 1) : 1) - subquery.plan.cost
     }
+    return cost
   }
 }

@@ -109,7 +109,8 @@ final class PlanRace {
       let missing = min(hope.rows, Double(limit)) - Double(held.count)
       var rest = effort * (missing < 1 ? 1 : min(2, missing / Double(held.count + 1)))
       if effort < hope.mostCost { rest = min(rest, hope.mostCost - effort) }
-      guard case let cost = plan.cost, rest >= cost else { return 1.25 * effort }
+      let cost = plan.cost(asking: first.state.subplans.map(\.questions))
+      guard rest >= cost else { return 1.25 * effort }
       // One that was misjudged once gets a part of what the first has had, ever more rarely.
       allowed = allowed == 0 ? max(effort, 2.5 * cost) : effort / 2
       answer = try rows(of: plan, binder, within: allowed)

@@ -107,6 +107,11 @@ import Testing
     }
   }
 
+  @Test func aSubqueryThatIsQuickEachTimeIsNotLate() {
+    let told = plan("SELECT (SELECT max(name) FROM task WHERE id % 20 = p.id % 20) FROM person p WHERE id < 400")
+    #expect(told.contains("Backward using task_name_idx") && !told.contains("Second Plan"), "\(told)")
+  }
+
   @Test func constantsStayWhatTheyWereReadAs() {
     _ = session.lines("PREPARE q AS SELECT extract(epoch FROM timestamptz '1970-01-01') FROM (\(page)) p")
     let rows = session.lines("EXECUTE q")
