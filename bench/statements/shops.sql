@@ -19,7 +19,7 @@ SELECT count(*) FROM shop_buyer b WHERE shop = 5 AND EXISTS (SELECT FROM shop_pu
 -- 6 a subquery for each buyer
 SELECT max((SELECT sum(total) FROM shop_purchase p WHERE p.shop = b.shop AND p.buyer = b.id)) FROM shop_buyer b WHERE shop = 5;
 
--- 7 a subquery without an index
+-- 7 a maximum for each row, along an index with a filter
 SELECT sum((SELECT max(meter) FROM meter_reading r WHERE r.value = m.id)) FROM meter m WHERE id < 100;
 
 -- 8 NOT IN for a few rows
@@ -39,3 +39,6 @@ SELECT max(made) FROM meter_reading WHERE meter = ANY (ARRAY(SELECT id FROM mete
 
 -- 13 the last partners of one row
 SELECT name, p.id, total FROM shop_owner o JOIN shop_purchase p USING (shop) WHERE o.shop = 5 ORDER BY p.id DESC LIMIT 20;
+
+-- 14 a subquery without an index
+SELECT sum((SELECT sum(meter) FROM meter_reading r WHERE r.value = m.id)) FROM meter m WHERE id < 100;
