@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Platform
 internal import Syntax
 internal import Values
@@ -43,14 +44,14 @@ internal import Values
     return try order.rows(store.count)
   }
 
-  /// The places of keys in their order.
+  /// The places of keys in their order. All are of one table or index.
   static func sorted(keys: some Collection<Bytes>) throws(SQLError) -> [Int32] {
     let values = ValueBuffer(keys.count)
     defer { withExtendedLifetime(values) {} }
     for (place, key) in keys.enumerated() { values[place] = Value(key) }
     var order = unsafe RowOrder(
       values.pointer, count: values.count, width: 1, [.ofBytes], [0])
-    return try order.rows(values.count)
+    return try order.rows(values.count, equalBytes: KeySpace.prefixLength)
   }
 
   @unsafe private init(_ values: UnsafePointer<Value>, count: Int, width: Int, _ orders: [KeyOrder], _ columns: [Int]) {
@@ -69,9 +70,9 @@ internal import Values
 
   deinit { unsafe UnsafeMutableRawPointer(entries).deallocate() }
 
-  private mutating func rows(_ count: Int) throws(SQLError) -> [Int32] {
+  private mutating func rows(_ count: Int, equalBytes: Int = 0) throws(SQLError) -> [Int32] {
     for row in 0..<count { unsafe entries[row] = Entry(row: Int32(truncatingIfNeeded: row)) }
-    if count > 1 { try sort(0..<count, key: 0, equalBytes: 0, words: 0) }
+    if count > 1 { try sort(0..<count, key: 0, equalBytes: equalBytes, words: 0) }
     let entries = unsafe entries
     return (0..<count).map { unsafe entries[$0].row }
   }
@@ -114,23 +115,26 @@ internal import Values
   private mutating func commonBytes(_ range: Range<Int>, _ order: KeyOrder, _ column: Int, from known: Int)
     throws(SQLError) -> Int
   {
-    var common: Bytes?
+    var (sample, head, commonCount) = (nil as Bytes?, 0 as UInt64, known)
     for place in range {
       guard case let own = unsafe value(entries[place], column), !own.isNull else { continue }
       let bytes = order.bytes(own)
-      guard let first = common else {
-        common = bytes
+      let word = unsafe keyHead(bytes.buffer, after: known)
+      guard let first = sample else {
+        (sample, head, commonCount) = (bytes, word, bytes.count)
         continue
       }
-      let most = min(first.count, bytes.count)
+      // Soon little is left, and most values have it.
+      if commonCount <= min(bytes.count, known &+ (word ^ head).leadingZeroBitCount >> 3) { continue }
+      let most = min(commonCount, bytes.count)
       var count = unsafe first.start == bytes.start ? most : known
       while count &+ 8 <= most, first.load(count, as: UInt64.self) == bytes.load(count, as: UInt64.self) { count &+= 8 }
       while count < most, first[count] == bytes[count] { count &+= 1 }
       guard count > known else { return known }
       try meter.spend(count / 8)
-      common = first.prefix(count)
+      commonCount = count
     }
-    return common?.count ?? known
+    return commonCount
   }
 
   // MARK: By words
