@@ -44,14 +44,14 @@ internal import Values
     return try order.rows(store.count)
   }
 
-  /// The places of keys in their order. All are of one table or index.
+  /// The places of keys in their order.
   static func sorted(keys: some Collection<Bytes>) throws(SQLError) -> [Int32] {
     let values = ValueBuffer(keys.count)
     defer { withExtendedLifetime(values) {} }
     for (place, key) in keys.enumerated() { values[place] = Value(key) }
     var order = unsafe RowOrder(
       values.pointer, count: values.count, width: 1, [.ofBytes], [0])
-    return try order.rows(values.count, equalBytes: KeySpace.prefixLength)
+    return try order.rows(values.count)
   }
 
   @unsafe private init(_ values: UnsafePointer<Value>, count: Int, width: Int, _ orders: [KeyOrder], _ columns: [Int]) {
@@ -70,9 +70,9 @@ internal import Values
 
   deinit { unsafe UnsafeMutableRawPointer(entries).deallocate() }
 
-  private mutating func rows(_ count: Int, equalBytes: Int = 0) throws(SQLError) -> [Int32] {
+  private mutating func rows(_ count: Int) throws(SQLError) -> [Int32] {
     for row in 0..<count { unsafe entries[row] = Entry(row: Int32(truncatingIfNeeded: row)) }
-    if count > 1 { try sort(0..<count, key: 0, equalBytes: equalBytes, words: 0) }
+    if count > 1 { try sort(0..<count, key: 0, equalBytes: 0, words: 0) }
     let entries = unsafe entries
     return (0..<count).map { unsafe entries[$0].row }
   }
