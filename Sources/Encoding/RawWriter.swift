@@ -14,7 +14,13 @@
 
   @inlinable @inline(__always)
   package mutating func append<T: FixedWidthInteger & BitwiseCopyable>(integer: T) {
-    unsafe place.storeBytes(of: integer.littleEndian, as: T.self)
+    unsafe append(raw: integer.littleEndian)
+  }
+
+  /// As it lies in memory.
+  @inlinable @inline(__always)
+  package mutating func append<T: BitwiseCopyable>(raw value: T) {
+    unsafe place.storeBytes(of: value, as: T.self)
     unsafe place += MemoryLayout<T>.size
   }
 
@@ -33,6 +39,40 @@
     guard let source = bytes.baseAddress else { return }
     unsafe place.copyMemory(from: source, byteCount: bytes.count)
     unsafe place += bytes.count
+  }
+
+  /// For bytes that are mostly few, and about as many each time: a call of `memcpy` takes longer than they do.
+  @inlinable @inline(__always)
+  package mutating func append(few bytes: UnsafeRawBufferPointer) {
+    guard let source = bytes.baseAddress else { return }
+    let count = bytes.count
+    if count >= 16 {
+      if count <= 32 {
+        unsafe copyEnds(source, count, as: SIMD2<UInt64>.self)
+      } else if count <= 64 {
+        unsafe copyEnds(source, count, as: SIMD4<UInt64>.self)
+      } else {
+        unsafe place.copyMemory(from: source, byteCount: count)
+      }
+    } else if count >= 8 {
+      unsafe copyEnds(source, count, as: UInt64.self)
+    } else if count >= 4 {
+      unsafe copyEnds(source, count, as: UInt32.self)
+    } else if count >= 2 {
+      unsafe copyEnds(source, count, as: UInt16.self)
+    } else if count == 1 {
+      unsafe copyEnds(source, count, as: UInt8.self)
+    }
+    unsafe place += count
+  }
+
+  /// The first word and the last, which may overlap.
+  @inlinable @inline(__always)
+  func copyEnds<Word: BitwiseCopyable>(_ source: UnsafeRawPointer, _ count: Int, as word: Word.Type) {
+    let offset = count &- MemoryLayout<Word>.size
+    let (first, last) = unsafe (source.loadUnaligned(as: word), (source + offset).loadUnaligned(as: word))
+    unsafe place.storeBytes(of: first, as: word)
+    unsafe (place + offset).storeBytes(of: last, as: word)
   }
 
   @inlinable @inline(__always)

@@ -9,28 +9,28 @@
 // Transactions/Staging/StagedWrites.swift.
 
 /// A record of the space in which open transactions leave writes.
-@unsafe
-package struct StagedWrite {
+@unsafe @frozen
+@usableFromInline package struct StagedWrite {
   /// The first byte of all their keys.
   package static let space: UInt8 = 15
   /// Nothing was written; the key is locked.
-  package static let nothing: UInt8 = 0
+  @inlinable package static var nothing: UInt8 { 0 }
 
   /// `nothing`, or a `WriteBatch.Kind`: put or delete.
-  package let kind: UInt8
+  @usableFromInline package let kind: UInt8
   /// The lock that the transaction holds; 0: none that is noted here.
-  package let strength: UInt8
-  package let value: UnsafeRawBufferPointer
+  @usableFromInline package let strength: UInt8
+  @usableFromInline package let value: UnsafeRawBufferPointer
 
   /// A record that says nothing.
-  package init() {
+  @inlinable package init() {
     unsafe kind = unsafe StagedWrite.nothing
     unsafe strength = 0
     unsafe value = UnsafeRawBufferPointer(start: nil, count: 0)
   }
 
   /// Reads a record; nil if it is none.
-  package init?(_ bytes: UnsafeRawBufferPointer) {
+  @inlinable package init?(_ bytes: UnsafeRawBufferPointer) {
     guard let head = unsafe bytes.first, head & 15 <= WriteBatch.Kind.delete.rawValue else { return nil }
     unsafe kind = head & 15
     unsafe strength = head >> 4
@@ -38,5 +38,32 @@ package struct StagedWrite {
   }
 
   /// The first byte of a record.
-  package static func head(_ kind: UInt8, strength: UInt8) -> UInt8 { kind | strength << 4 }
+  @inlinable package static func head(_ kind: UInt8, strength: UInt8) -> UInt8 { kind | strength << 4 }
+}
+
+/// What the keys of one transaction's records begin with.
+@usableFromInline package struct StagingMark: Sendable {
+  @inlinable package static var sizeBytes: Int { 17 }
+
+  private let version: Version
+  private let transaction: UInt64
+
+  package init(_ version: Version, transaction: UInt64) { (self.version, self.transaction) = (version, transaction) }
+
+  package var bytes: [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: Self.sizeBytes)
+    unsafe bytes.withUnsafeMutableBytes { room in
+      // It is not empty, and so has an address.
+      var output = unsafe RawWriter(room.baseAddress!)
+      unsafe write(to: &output)
+    }
+    return bytes
+  }
+
+  @inline(__always)
+  func write(to output: inout RawWriter) {
+    unsafe output.append(StagedWrite.space)
+    unsafe output.append(integer: version.rawValue.byteSwapped)
+    unsafe output.append(integer: transaction.byteSwapped)
+  }
 }

@@ -62,7 +62,9 @@
 /// Builds a write batch in a buffer that is kept between uses.
 package struct WriteBatchBuilder: Sendable {
   private var metadata = ByteWriter()
+  /// With room behind them: a load has millions, and an array takes long to grow by a few bytes.
   private var operations = ByteWriter()
+  private var operationsSizeBytes = 0
   /// The number of operations so far.
   package private(set) var count = 0
   private var takesStaged = false
@@ -70,14 +72,14 @@ package struct WriteBatchBuilder: Sendable {
   package init() {}
 
   /// The bytes that `encode(into:)` will append, at most.
-  package var estimatedSizeBytes: Int { metadata.count + operations.count + 24 }
+  package var estimatedSizeBytes: Int { metadata.count + operationsSizeBytes + 24 }
 
   package mutating func reserve(sizeBytes: Int) { operations.bytes.reserveCapacity(sizeBytes) }
 
   /// Forgets everything and keeps the memory.
   package mutating func removeAll() {
     metadata.removeAll()
-    operations.removeAll()
+    operationsSizeBytes = 0
     count = 0
     takesStaged = false
   }
@@ -87,56 +89,70 @@ package struct WriteBatchBuilder: Sendable {
     metadata.append(lengthPrefixed: bytes)
   }
 
-  package mutating func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
-    operations.append(WriteBatch.Kind.put.rawValue)
-    unsafe operations.append(lengthPrefixed: key)
-    unsafe operations.append(lengthPrefixed: value)
+  /// - Parameter sizeBytes: of the key and the value that `write` gives, without their lengths.
+  @inline(__always)
+  private mutating func add(_ kind: WriteBatch.Kind, sizeBytes: Int, _ write: (inout RawWriter) -> Void) {
+    // No varint has more than ten bytes.
+    let (start, most) = (operationsSizeBytes, 21 + sizeBytes)
+    if start + most > operations.count { grow(to: start + most) }
+    operationsSizeBytes = unsafe operations.bytes.withUnsafeMutableBytes { bytes in
+      // It has room, and so an address.
+      let base = unsafe bytes.baseAddress.unsafelyUnwrapped
+      var output = unsafe RawWriter(base + start)
+      unsafe output.append(kind.rawValue)
+      unsafe write(&output)
+      return unsafe output.count(from: base)
+    }
     count += 1
   }
 
+  @inline(never)
+  private mutating func grow(to sizeBytes: Int) {
+    let size = sizeBytes + min(operationsSizeBytes, 4096)
+    if size > 2 * operations.bytes.capacity { reserve(sizeBytes: size) }
+    operations.append(zeros: size - operations.count)
+  }
+
+  private mutating func add(_ kind: WriteBatch.Kind, _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
+    unsafe add(kind, sizeBytes: key.count + value.count) { output in
+      unsafe output.append(lengthPrefixed: key)
+      unsafe output.append(lengthPrefixed: value)
+    }
+  }
+
+  package mutating func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
+    unsafe add(.put, key, value)
+  }
+
   package mutating func delete(_ key: UnsafeRawBufferPointer) {
-    operations.append(WriteBatch.Kind.delete.rawValue)
-    unsafe operations.append(lengthPrefixed: key)
-    count += 1
+    unsafe add(.delete, sizeBytes: key.count) { unsafe $0.append(lengthPrefixed: key) }
   }
 
   /// Deletes every key in `start ..< end`.
   package mutating func deleteRange(_ start: UnsafeRawBufferPointer, _ end: UnsafeRawBufferPointer) {
-    operations.append(WriteBatch.Kind.deleteRange.rawValue)
-    unsafe operations.append(lengthPrefixed: start)
-    unsafe operations.append(lengthPrefixed: end)
-    count += 1
+    unsafe add(.deleteRange, start, end)
   }
 
   /// Has what is staged in `start ..< end` take effect.
   package mutating func takeStaged(_ start: [UInt8], _ end: [UInt8]) {
-    operations.append(WriteBatch.Kind.takeStaged.rawValue)
-    operations.append(lengthPrefixed: start)
-    operations.append(lengthPrefixed: end)
-    count += 1
+    unsafe start.withUnsafeBytes { start in unsafe end.withUnsafeBytes { unsafe add(.takeStaged, start, $0) } }
     takesStaged = true
   }
 
-  /// Puts a staged record for `key`, under the mark that `prefix` ends with.
+  /// Puts a staged record for `key`, and returns `estimatedSizeBytes`: to ask for that copies the builder.
   package mutating func stage(
-    _ prefix: [UInt8], _ key: UnsafeRawBufferPointer, _ head: UInt8, _ value: UnsafeRawBufferPointer
-  ) {
-    // In one step: a load has millions, and each append looks whether the array is shared and has room.
-    let (start, keyCount, valueCount) = (operations.count, prefix.count + key.count, 1 + value.count)
-    let size = 1 + varintLength(UInt64(keyCount)) + keyCount + varintLength(UInt64(valueCount)) + valueCount
-    operations.bytes.append(contentsOf: repeatElement(0, count: size))
-    unsafe operations.bytes.withUnsafeMutableBytes { bytes in
-      // It has just got some bytes, and so an address.
-      var output = unsafe RawWriter(bytes.baseAddress! + start)
-      unsafe output.append(WriteBatch.Kind.put.rawValue)
+    _ mark: StagingMark, _ key: UnsafeRawBufferPointer, _ head: UInt8, _ value: UnsafeRawBufferPointer
+  ) -> Int {
+    let (keyCount, valueCount) = (StagingMark.sizeBytes + key.count, 1 + value.count)
+    unsafe add(.put, sizeBytes: keyCount + valueCount) { output in
       unsafe output.append(varint: UInt64(keyCount))
-      unsafe prefix.withUnsafeBytes { unsafe output.append($0) }
-      unsafe output.append(key)
+      unsafe mark.write(to: &output)
+      unsafe output.append(few: key)
       unsafe output.append(varint: UInt64(valueCount))
       unsafe output.append(head)
-      unsafe output.append(value)
+      unsafe output.append(few: value)
     }
-    count += 1
+    return estimatedSizeBytes
   }
 
   package mutating func put(_ key: [UInt8], _ value: [UInt8]) {
@@ -152,7 +168,7 @@ package struct WriteBatchBuilder: Sendable {
   /// Appends the finished batch to `output`.
   package func encode(into output: inout ByteWriter) {
     encodeHead(into: &output)
-    output.append(operations.bytes)
+    output.bytes += operations.bytes[..<operationsSizeBytes]
   }
 
   /// Writes it where there are `estimatedSizeBytes`, and returns its length.
@@ -160,8 +176,9 @@ package struct WriteBatchBuilder: Sendable {
     var head = ByteWriter()
     encodeHead(into: &head)
     unsafe room.copyBytes(from: head.bytes)
-    unsafe UnsafeMutableRawBufferPointer(rebasing: room[head.count...]).copyBytes(from: operations.bytes)
-    return head.count + operations.count
+    unsafe UnsafeMutableRawBufferPointer(rebasing: room[head.count...]).copyBytes(
+      from: operations.bytes[..<operationsSizeBytes])
+    return head.count + operationsSizeBytes
   }
 
   private func encodeHead(into output: inout ByteWriter) {

@@ -252,3 +252,40 @@ struct Seeded: RandomNumberGenerator {
     }
   }
 }
+
+@Suite struct RawWriterTests {
+  @Test func fewBytesAreCopiedAndNoOthers() {
+    for count in 0...UInt8(130) {
+      let given = Array(0..<count)
+      var room = [UInt8](repeating: 255, count: 200)
+      room.withUnsafeMutableBytes { bytes in
+        var output = RawWriter(bytes.baseAddress! + 33)
+        given.withUnsafeBytes { output.append(few: $0) }
+        output.append(254)
+      }
+      #expect(room.dropFirst(33).starts(with: given + [254]) && room.count { $0 != 255 } == given.count + 1)
+    }
+  }
+
+  @Test func aStagedRecordIsAPutBehindItsMark() {
+    let mark = StagingMark(Version(0x0102), transaction: 3)
+    #expect(mark.bytes == [15, 0, 0, 0, 0, 0, 0, 1, 2, 0, 0, 0, 0, 0, 0, 0, 3])
+    // Used again, with what is left in its memory.
+    var builder = WriteBatchBuilder()
+    for count in [20_000, 1, 110, 111, 126, 127] {
+      let bytes = (0..<count).map { UInt8($0 % 251) }
+      var (found, expected) = (ByteWriter(), ByteWriter())
+      builder.removeAll()
+      expected.append([1, 0, 100])
+      for _ in 0..<100 {
+        bytes.withUnsafeBytes { _ = builder.stage(mark, $0, 17, $0) }
+        expected.append(1)
+        expected.append(lengthPrefixed: mark.bytes + bytes)
+        expected.append(lengthPrefixed: [17] + bytes)
+      }
+      builder.encode(into: &found)
+      let isSame = found.bytes == expected.bytes
+      #expect(isSame, "\(count)")
+    }
+  }
+}

@@ -1,7 +1,7 @@
-"""Tables for statements/shops.sql: 40 shops with 2,000 buyers and 10,000 purchases each, and 400,000 readings of 2,000 meters."""
+"""Tables for statements/shops.sql: 40 shops with 2,000 buyers and 10,000 purchases each, and 400,000 flagged readings of 2,000 meters."""
 
 SCHEMA = """
-DROP TABLE IF EXISTS shop_owner, shop_buyer, shop_purchase, meter, meter_reading CASCADE;
+DROP TABLE IF EXISTS shop_owner, shop_buyer, shop_purchase, meter, meter_reading, meter_flag CASCADE;
 CREATE TABLE shop_owner (shop int PRIMARY KEY, name text);
 INSERT INTO shop_owner SELECT i, md5(i::text) FROM generate_series(0, 39) i;
 CREATE TABLE shop_buyer (shop int, id int, email text, city int, PRIMARY KEY (shop, id));
@@ -14,6 +14,8 @@ CREATE TABLE meter_reading (id int PRIMARY KEY, meter int NOT NULL, made timesta
 INSERT INTO meter SELECT i, CASE WHEN i < 40 THEN 'retired' WHEN i >= 1960 THEN 'spare' ELSE 'used' END, i % 500 FROM generate_series(0, 1999) i;
 INSERT INTO meter_reading
 SELECT i, i / 210 + i % 50, timestamp '2024-01-01' + i * interval '1 min', i * 31 % 1000 FROM generate_series(0, 399999) i;
+CREATE TABLE meter_flag (flag int, reading int, PRIMARY KEY (flag, reading));
+INSERT INTO meter_flag SELECT i * 37 % 101, i FROM generate_series(0, 399999) i;
 """
 
 INDEXES = """

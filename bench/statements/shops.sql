@@ -42,3 +42,38 @@ SELECT name, p.id, total FROM shop_owner o JOIN shop_purchase p USING (shop) WHE
 
 -- 14 a subquery without an index
 SELECT sum((SELECT sum(meter) FROM meter_reading r WHERE r.value = m.id)) FROM meter m WHERE id < 100;
+
+-- 15 a page through a table of links
+SELECT r.* FROM meter_reading r JOIN meter_flag f ON f.reading = r.id WHERE flag = 5 ORDER BY r.id DESC LIMIT 50;
+
+-- 16 the same by IN
+SELECT * FROM meter_reading WHERE id IN (SELECT reading FROM meter_flag WHERE flag = 5) ORDER BY id DESC LIMIT 50;
+
+-- 17 an order by the other side's column
+SELECT f.*, value FROM meter_reading r JOIN meter_flag f ON f.reading = r.id ORDER BY flag, r.id LIMIT 50;
+
+-- 18 a page of groups, with a column that their key decides
+SELECT m.id, o.name, count(*) FROM meter m LEFT JOIN shop_owner o ON o.shop = m.place JOIN meter_reading r ON r.meter = m.id
+GROUP BY 1, 2 ORDER BY 1 LIMIT 10;
+
+-- 19 a rank by counting
+SELECT id, (SELECT count(*) FROM meter_reading r WHERE r.value > m.id) FROM meter m WHERE id BETWEEN 980 AND 989 ORDER BY 1;
+
+-- 20 a late page through the links
+SELECT r.* FROM meter_reading r JOIN meter_flag f ON f.reading = r.id WHERE flag = 5 AND r.id < 200000 ORDER BY r.id DESC LIMIT 50;
+
+-- 21 a page of groups, of whose keys an index has the first
+SELECT meter, made::date, sum(value) FROM meter_reading GROUP BY 1, 2 ORDER BY 1 DESC, 2 LIMIT 20;
+
+-- 22 a page of rows beside their partition's sum
+SELECT id, sum(value) OVER (PARTITION BY meter) FROM meter_reading ORDER BY meter, id LIMIT 20;
+
+-- 23 a page of the first rows of partitions
+SELECT * FROM (SELECT id, meter, row_number() OVER (PARTITION BY meter ORDER BY value, id) n FROM meter_reading) x
+WHERE n = 1 ORDER BY meter LIMIT 20;
+
+-- 24 an order that ends with a subquery
+SELECT id, (SELECT state FROM meter m WHERE m.id = meter) FROM meter_reading ORDER BY made, 2 LIMIT 10;
+
+-- 25 a page of the groups that HAVING leaves
+SELECT meter, sum(value) FROM meter_reading GROUP BY 1 HAVING count(*) > 100 ORDER BY 1 LIMIT 20;

@@ -30,9 +30,7 @@ final class HashedLookupSource: RowSource {
   /// Nil unless the table is searched by nothing but equalities, and by values of other rows.
   init?(_ lookup: TableSource) {
     let path = lookup.plan.path
-    let readsRows = path.equal.contains {
-      if case .equal(let value) = $0 { value.contains(\.isColumn) } else { false }
-    }
+    let readsRows = path.equalValues.contains { $0.contains(\.isColumn) }
     guard readsRows || !lookup.plan.testedEqualities.isEmpty, path.equal.allSatisfy(\.isSingle), path.lower == nil,
       path.upper == nil, path.overlapped == nil
     else { return nil }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Platform
 internal import Storage
 internal import Syntax
@@ -71,12 +72,13 @@ final class IndexBuilder {
   @inline(__always)
   private func add(_ key: Bytes, _ value: Bytes, deciding: Int, isUnique: Bool) {
     if isOrdered, let last = entries.last { isOrdered = unsafe Bytes(packed(last).key).compare(key) <= 0 }
-    let offset = bytes.count
-    entries.append(Entry(offset: offset, decidingCount: deciding))
-    unsafe bytes.append(little: PackedPut.head(keyCount: key.count, valueCount: value.count, isUnique: isUnique))
-    bytes.append(key)
-    bytes.append(value)
-    (longestKeyCount, longestCount) = (max(longestKeyCount, key.count), max(longestCount, bytes.count - offset))
+    let size = unsafe PackedPut.headSizeBytes + key.count + value.count
+    (longestKeyCount, longestCount) = (max(longestKeyCount, key.count), max(longestCount, size))
+    entries.append(Entry(offset: bytes.count, decidingCount: deciding))
+    var output = unsafe RawWriter(bytes.extend(by: size))
+    unsafe output.append(integer: PackedPut.head(keyCount: key.count, valueCount: value.count, isUnique: isUnique))
+    unsafe output.append(few: key.buffer)
+    unsafe output.append(few: value.buffer)
   }
 
   private func packed(_ entry: Entry) -> PackedPut { unsafe PackedPut(at: bytes.bytes.start + entry.offset) }
@@ -142,14 +144,28 @@ final class IndexBuilder {
     let keys = entries.lazy.map {
       unsafe Bytes(start: start + $0.offset + PackedPut.headSizeBytes, count: $0.decidingCount)
     }
-    let offsets = try isOrdered ? entries.map(\.offset) : RowOrder.sorted(keys: keys).map { entries[Int($0)].offset }
+    let offsets = try isOrdered ? entries.map(\.offset) : self.offsets(at: RowOrder.sorted(keys: keys))
     var piece = ByteBuffer(capacity: min(bytes.count, Self.pieceSizeBytes))
     for place in offsets.indices {
-      unsafe prefetch(address: start + offsets[min(place + 12, offsets.count - 1)])
+      // Half of the short ones lie in two lines.
+      let ahead = unsafe start + offsets[min(place + 12, offsets.count - 1)]
+      unsafe prefetch(address: ahead)
+      unsafe prefetch(address: ahead + 48)
       unsafe try Self.append(PackedPut(at: start + offsets[place]), to: &piece, take)
     }
     try take(piece.bytes)
     forget()
+  }
+
+  /// A loop with nothing else in it: the entries lie far apart, and the processor waits for many at once.
+  private func offsets(at places: [Int32]) -> [Int] {
+    unsafe Array(unsafeUninitializedCapacity: places.count) { [entries] memory, count in
+      let offsets = unsafe memory
+      for index in places.indices {
+        unsafe offsets.initializeElement(at: index, to: entries[Int(places[index])].offset)
+      }
+      count = places.count
+    }
   }
 
   private func putSpilled(_ duplicate: Duplicate) throws(SQLError) {
@@ -171,7 +187,9 @@ final class IndexBuilder {
       piece.removeAll()
     }
     // A long row is not copied.
-    if bytes.count > pieceSizeBytes { try take(bytes) } else { piece.append(bytes) }
+    guard bytes.count <= pieceSizeBytes else { return try take(bytes) }
+    var output = unsafe RawWriter(piece.extend(by: bytes.count))
+    unsafe output.append(few: bytes.buffer)
   }
 
   private func put(_ piece: Bytes, _ duplicate: Duplicate) throws(SQLError) {

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Platform
 internal import Syntax
 internal import Values
@@ -114,23 +115,26 @@ internal import Values
   private mutating func commonBytes(_ range: Range<Int>, _ order: KeyOrder, _ column: Int, from known: Int)
     throws(SQLError) -> Int
   {
-    var common: Bytes?
+    var (sample, head, commonCount) = (nil as Bytes?, 0 as UInt64, known)
     for place in range {
       guard case let own = unsafe value(entries[place], column), !own.isNull else { continue }
       let bytes = order.bytes(own)
-      guard let first = common else {
-        common = bytes
+      let word = unsafe keyHead(bytes.buffer, after: known)
+      guard let first = sample else {
+        (sample, head, commonCount) = (bytes, word, bytes.count)
         continue
       }
-      let most = min(first.count, bytes.count)
+      // Soon little is left, and most values have it.
+      if commonCount <= min(bytes.count, known &+ (word ^ head).leadingZeroBitCount >> 3) { continue }
+      let most = min(commonCount, bytes.count)
       var count = unsafe first.start == bytes.start ? most : known
       while count &+ 8 <= most, first.load(count, as: UInt64.self) == bytes.load(count, as: UInt64.self) { count &+= 8 }
       while count < most, first[count] == bytes[count] { count &+= 1 }
       guard count > known else { return known }
       try meter.spend(count / 8)
-      common = first.prefix(count)
+      commonCount = count
     }
-    return common?.count ?? known
+    return commonCount
   }
 
   // MARK: By words

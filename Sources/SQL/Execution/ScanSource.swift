@@ -410,11 +410,13 @@ final class TableScanSource: TableSource {
       unsafe position = 0
       unsafe rowCount = count
       seen &+= count
-      effort += Double(count) * (isSifted ? Planner.Cost.test : 1)
+      effort += Double(count) * (isSifted ? 0.5 : 1)
       if sample != nil { for row in 0..<count { sample!.offer(unsafe Bytes(rows.value(row))) } }
       if isSifted {
         passedPosition = 0
+        unsafe sieve.bind(around: frame.base)
         passedCount = unsafe sieve.sift(rows.allValues, context)
+        effort += Double(passedCount) / 2
         if passedCount < count { longRows?.noteSpared(count - passedCount, self) }
         try tick(Int32(count - passedCount))
       }

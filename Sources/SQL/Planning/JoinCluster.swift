@@ -147,6 +147,15 @@ struct JoinCluster {
       || classes.contains { known in pair.allSatisfy { own in known.members.contains { $0.column.isSame(as: own) } } }
   }
 
+  /// A relation's column that is equal to that of another in all joined rows, and is ordered alike.
+  func equal(to column: TypedExpression, in leaf: Int) -> TypedExpression? {
+    guard let slot = column.withoutRelabel.columnSlot, !leaves[leaf].slots.contains(slot),
+      let known = classes.first(where: { $0.members.contains { $0.column.columnSlot == slot } }),
+      let own = known.members.first(where: { $0.leaf == leaf })?.column
+    else { return nil }
+    return ValueOrder(own.type.id) == ValueOrder(column.type.id) ? own : nil
+  }
+
   // MARK: Joining
 
   /// An equality for each class that has columns in both parts.

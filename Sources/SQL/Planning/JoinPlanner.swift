@@ -53,7 +53,10 @@ final class JoinPlanner {
       base.cost = JoinPlanner.cost(base)
       bases.append(base)
     }
-    chosenKeys = cluster.classes.map { valuesLeft.isEmpty ? ChosenKeys($0, in: cluster, planner) : nil }
+    chosenKeys = cluster.classes.map { known in
+      let isOfTenant = known.members.contains { $0.column.columnSlot.flatMap { valuesLeft[$0] } != nil }
+      return isOfTenant ? nil : ChosenKeys(known, in: cluster, planner)
+    }
     for case let chosen? in chosenKeys { bases[chosen.leaf].rows = chosen.count }
     order.classes = zip(cluster.classes, chosenKeys).map(size)
     for (index, condition) in cluster.conditions.enumerated() {
@@ -208,11 +211,31 @@ final class JoinPlanner {
   ///   - wanted: an order that would be welcome.
   ///   - limit: how many rows will be taken, if that is known.
   func plan(wanted: [SortKey], limit: Double?) -> PlanNode {
+    guard !wanted.isEmpty, !planner.mustStop(after: 16 * wanted.count) else {
+      return plan(by: [], asked: [], limit: limit)
+    }
+    let ties = JoinTies(cluster, planner)
+    let places = ties.deciding(wanted)
+    var node = plan(by: places.map { wanted[$0] }, asked: wanted.dropFirst(places.first ?? wanted.count), limit: limit)
+    let shared = zip(ties.deciding(node.order), places).prefix { have, want in
+      let (have, want) = (node.order[have], wanted[want])
+      return cluster.areEqual(have.expression, want.expression) && Planner.satisfies([have.by(want.expression)], [want])
+    }.count
+    // Fixed keys alone divide nothing.
+    let count = shared == places.count ? wanted.count : shared == 0 ? 0 : places[shared]
+    if count > Planner.shared(node.order, wanted) { node.order = Array(wanted.prefix(count)) }
+    return node
+  }
+
+  /// - Parameters:
+  ///   - wanted: keys of which each may decide.
+  ///   - asked: the same order, with the keys between and behind them.
+  private func plan(by wanted: [SortKey], asked: ArraySlice<SortKey>, limit: Double?) -> PlanNode {
     guard let best = order.best(), !planner.mustStop() else {
       return planner.isStopped ? PlanNode(.empty, rows: 0, cost: 0) : finish(build(written))
     }
     let found = build(best.tree, limit: limit)
-    let ordered = inOrder(wanted, planner.mayHope ? limit : nil, otherwise: found.node)
+    let ordered = inOrder(wanted, asked: asked, planner.mayHope ? limit : nil, otherwise: found.node)
     var node = finish(ordered ?? found)
     if limit != nil, ordered != nil { planner.hasHoped = true }
     if limit != nil, !planner.mayHope { node.startup = node.cost }
@@ -267,7 +290,8 @@ final class JoinPlanner {
 
   /// One relation is read or sorted in the wanted order, and the others are joined to it so that the order stays: a page of a
   /// list then costs no more than its rows. Nil where that is not possible, or not cheaper than to sort all.
-  private func inOrder(_ wanted: [SortKey], _ limit: Double?, otherwise: PlanNode) -> Part? {
+  private func inOrder(_ wanted: [SortKey], asked: ArraySlice<SortKey>, _ limit: Double?, otherwise: PlanNode) -> Part?
+  {
     guard !wanted.isEmpty || limit != nil else { return nil }
     let rows = max(otherwise.rows, 2)
     var toBeat = otherwise.cost + rows * min(rows, limit ?? .infinity).logarithm * Planner.Cost.compare
@@ -278,11 +302,8 @@ final class JoinPlanner {
     // The rows that are wanted may come late: what is sure goes before what is a little cheaper.
     toBeat /= 1.5
     var best: Part?
-    for index in cluster.leaves.indices where order.relations[index].requires == 0 {
-      let taken = limit.map { min(1, $0 / max(otherwise.rows, 1)) }
-      // The first keys are enough: rows that are equal in those are sorted together.
-      let own = Array(wanted.prefix { planner.slots($0.expression).isSubset(of: cluster.leaves[index].slots) })
-      guard wanted.isEmpty || !own.isEmpty else { continue }
+    let taken = limit.map { min(1, $0 / max(otherwise.rows, 1)) }
+    for (index, wanted, own) in leads(wanted, asked: asked) {
       // That reads nothing in vain, and the one row may have far more partners than the average.
       if let taken, let first = behindOneRow(index, in: own, taken: taken, limit: limit),
         let found = inOrder(from: first, wanted, taken: taken, toBeat: 1.6 * toBeat)
@@ -293,6 +314,33 @@ final class JoinPlanner {
       if let found = inOrder(from: first, wanted, taken: taken, toBeat: toBeat) { (best, toBeat) = found }
     }
     return best
+  }
+
+  /// The relations that have the first keys of an order, which is enough: rows that are equal in those are sorted together.
+  private func leads(_ wanted: [SortKey], asked: ArraySlice<SortKey>) -> [(Int, wanted: [SortKey], own: [SortKey])] {
+    var found: [(Int, wanted: [SortKey], own: [SortKey])] = []
+    for index in cluster.leaves.indices where order.relations[index].requires == 0 {
+      func isOwn(_ key: SortKey) -> Bool { planner.slots(key.expression).isSubset(of: cluster.leaves[index].slots) }
+      let equal = wanted.map { $0.by(cluster.equal(to: $0.expression, in: index) ?? $0.expression) }
+      let own = Array(equal.prefix(while: isOwn))
+      guard wanted.isEmpty || !own.isEmpty && (isOwn(wanted[0]) || mayStandIn(index, by: own)) else { continue }
+      found.append((index, equal, own))
+      // An index may have a column that decides nothing, and a hash join keeps only an order of what is read behind it.
+      let written = Array(asked.prefix(while: isOwn))
+      if !written.isEmpty, !Planner.satisfies(written, own) { found.append((index, Array(asked), written)) }
+    }
+    return found
+  }
+
+  /// Whether a relation may give the order of another's column better than that one does. Many of its rows may fail together
+  /// for one of the other, and so do all its nulls.
+  private func mayStandIn(_ relation: Int, by keys: [SortKey]) -> Bool {
+    let (leaf, column) = (cluster.leaves[relation], keys[0].expression)
+    let isNarrowed = !leaf.filters.isEmpty || usable(relation, ~bit(relation)).nonzeroBitCount > 1
+    guard isNarrowed || keys.count > 1 || planner.isKey(column) else { return false }
+    guard keys[0].nullsFirst, !planner.isNeverNull(column, in: leaf.plan) else { return true }
+    guard let scan = leaf.plan.scannedTable, let sample = planner.sample(of: scan) else { return false }
+    return sample.hits([TypedExpression(.isNull(column, negated: false), .bool)]).rows.rowCount == 0
   }
 
   /// A row that its key finds, and its partners in a table along an index that has them in order: one person's last tasks.
@@ -307,7 +355,8 @@ final class JoinPlanner {
     }
     let join = join(part(one, bases[one]), part(relation, bases[relation]), limit: limit)
     let rows = planner.plan(
-      leaf.plan, needed: join.needed, filters: leaf.filters + join.conditions, wanted: keys,
+      leaf.plan, needed: join.needed.union(planner.slots(keys.map(\.expression))),
+      filters: leaf.filters + join.conditions + planner.bounds(of: keys, relation, in: cluster), wanted: keys,
       limit: max(1, taken * join.rows))
     guard planner.isLookup(rows) else { return nil }
     var node = loop(join, bases[one], rows, leaf.slots)
@@ -343,8 +392,13 @@ final class JoinPlanner {
   /// The relation that gives the order, by an index or sorted, if either is worth it.
   private func leading(_ relation: Int, in keys: [SortKey], taken: Double?, toBeat: Double) -> PlanNode {
     let (leaf, needed) = (cluster.leaves[relation], cluster.needed(behind: bit(relation)))
+    if leaf.plan.scannedTable == nil {
+      // Without a bound that would double within doubles.
+      planner.leadsLeft -= 1
+      guard planner.leadsLeft >= 0 else { return bases[relation] }
+    }
     let node = planner.plan(
-      leaf.plan, needed: needed, filters: leaf.filters, wanted: keys,
+      leaf.plan, needed: needed, filters: leaf.filters + planner.bounds(of: keys, relation, in: cluster), wanted: keys,
       limit: taken.map { max(1, $0 * bases[relation].rows) })
     guard taken ?? 1 < 1, !keys.isEmpty, Planner.shared(node.order, keys) == 0, toBeat > Planner.Cost.leastRows,
       canSort(by: keys, needed), isRepeatable

@@ -19,6 +19,17 @@ extension Planner {
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     var node = cheapestWay(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    // `WHERE city = $1 ORDER BY city, made`, where no index begins with the city.
+    if wanted.count > 1, limit != nil, Planner.shared(node.order, wanted) == 0, node.cost > Cost.leastRows,
+      case let fixed = fixedColumns(of: scan.slots, by: filters, { _ in true }),
+      case let rest = Array(wanted.drop { $0.expression.withoutRelabel.columnSlot.map(fixed.contains) ?? false }),
+      1..<wanted.count ~= rest.count,
+      case let other = cheapestWay(scan, needed: needed, filters: filters, wanted: rest, limit: limit),
+      case let shared = Planner.shared(other.order, rest), shared > 0
+    {
+      node = other
+      node.order = wanted.dropLast(rest.count - shared)
+    }
     if !scan.isMember { node.cost += askingCost(filters, leaving: node.rows) }
     return node
   }

@@ -135,6 +135,12 @@ extension Planner {
     return known(table)?.distinct(place)
   }
 
+  /// How many rows of its table have one value of a column; nil if the expression is none or nothing is known.
+  func peers(in column: TypedExpression) -> Double? {
+    guard let (table, _) = column.withoutRelabel.columnSlot.flatMap(tableColumn) else { return nil }
+    return distinctValues(column).map { rows(table) / max($0, 1) }
+  }
+
   /// Whether it is a column that is unique in its table.
   func isKey(_ column: TypedExpression) -> Bool {
     column.columnSlot.flatMap(tableColumn).map { $0.uniquePlaces.contains($1) } ?? false

@@ -26,6 +26,10 @@ extension Planner {
       for (other, leaf) in leaves.enumerated() where other != index { read.formUnion(leaf.reads.union(slots(leaf.on))) }
       dropMissing(&leaves[index], &conditions, read)
     }
+    // A lock that has waited asks the subquery as it is written, which overwrites the row of its table.
+    if limit != nil, tablesOfLocks.isEmpty, let key = wanted.first?.expression.withoutRelabel.columnSlot {
+      for index in leaves.indices { letLead(&leaves[index], &conditions, by: key) }
+    }
     let valuesLeft = useKnownValues(&leaves, &conditions)
     for condition in conditions {
       for leaf in leaves where leaf.kind == .inner {
@@ -158,6 +162,19 @@ extension Planner {
     guard rest.count < conditions.count, rest.allSatisfy({ slots($0).isDisjoint(with: leaf.slots) }) else { return }
     conditions = rest
     leaf.kind = .anti
+  }
+
+  /// `id IN (SELECT post FROM label WHERE tag = 5) ORDER BY id`: where no row can have two partners that is an inner join, which
+  /// the subquery's table may give the order of.
+  private func letLead(_ leaf: inout JoinLeaf, _ conditions: inout [TypedExpression], by key: FrameSlot) {
+    guard leaf.kind == .semi, !leaf.isLateral, case .filter(.scan(let scan), let condition) = leaf.plan,
+      !fixedColumns(of: leaf.slots, by: leaf.on, { $0.withoutRelabel.columnSlot == key }).isEmpty,
+      case let all = parts(of: condition) + leaf.on, !all.contains(where: { $0.callsVolatile || $0.isSubquery })
+    else { return }
+    let known = fixedColumns(of: leaf.slots, by: all) { _ in true }
+    guard known.count > 1, areUnique(known.map { .column($0, binder.slotTypes[$0]) }, in: .scan(scan)) else { return }
+    leaf = JoinLeaf(plan: .scan(scan), slots: leaf.slots)
+    conditions += all
   }
 
   /// `a LEFT JOIN b ON b.key = a.x` has each row of a once: where nothing else reads b, as with many views, it is not joined.

@@ -142,7 +142,7 @@ extension Planner {
 
 extension TypedExpression {
   /// The sides of an equality of which each can stand for the other in further equalities.
-  fileprivate var transitivelyEqual: (TypedExpression, TypedExpression)? {
+  var transitivelyEqual: (TypedExpression, TypedExpression)? {
     guard let (comparison, a, b) = comparison, comparison == .equal, let order = ValueOrder(a.type.id),
       order.isTransitive, order == ValueOrder(b.type.id)
     else { return nil }

@@ -87,7 +87,7 @@ extension Planner {
   }
 
   /// Nil where the sign finds something else than the order of the type.
-  private func compared(
+  func compared(
     _ left: TypedExpression, _ comparison: Intrinsic.Comparison, _ right: TypedExpression, at position: Int?
   ) -> TypedExpression? {
     let call = try? binder.resolver.builtInCall(comparison.symbol, left, right, at: position)

@@ -188,7 +188,7 @@ extension Planner {
       .aggregate(node, child, strategy), rows: groups, startup: strategy == .sorted ? child.startup : cost, cost: cost,
       order: strategy == .sorted ? part(of: child.order, among: keys) : [])
     // Above, a key is known by its own slot.
-    if !wanted.isEmpty, Planner.satisfies(result.order, order) { result.order = wanted }
+    if case let shared = Planner.shared(result.order, order), shared > 0 { result.order = Array(wanted.prefix(shared)) }
     return filtered(result, of: .aggregate(aggregate), having: below, by: above, needed: needed)
   }
 
@@ -200,12 +200,8 @@ extension Planner {
     while let rows = waiting.popLast() {
       switch rows {
       case .filter, .project, .join: waiting += rows.inputs
-      // Children may have their parent's keys again.
-      case .scan(let scan) where scan.isOnly || scan.table.isPartitioned || !binder.catalog.hasMembers(scan.table):
-        let key = SlotSet(scan.table.primaryKeyColumns.map { scan.base + $0 - 1 })
-        guard scan.table.searchablePrimary?.refusesDuplicates == true, !key.isEmpty, key.isSubset(of: grouped) else {
-          break
-        }
+      case .scan(let scan):
+        guard let key = primaryKey(of: scan), key.isSubset(of: grouped) else { break }
         dependent.formUnion(SlotSet(scan.columnSlots).subtracting(key))
       default: break
       }
@@ -227,20 +223,37 @@ extension Planner {
       isTablesAlone(rows) || plain.cost > 10 * Cost.leastRows && rows.isRepeatable && spendOnReplanning()
     }
     var order: [SortKey] = []
+    // Groups that are equal in these are sorted together above.
+    let first = part(of: wanted, among: keys.map { SortKey($0) })
+    guard wanted.isEmpty || !first.isEmpty else { return plain }
     if case .sort(let below, _) = input {
       // DISTINCT ON: the order is the statement's.
       guard mayPlanAgain(below) else { return plain }
     } else {
-      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows,
-        wanted.allSatisfy({ want in keys.contains { $0.isSame(as: want.expression) } }), mayPlanAgain(input)
+      guard !keys.isEmpty, !wanted.isEmpty || plain.cost > 10 * Cost.leastRows, mayPlanAgain(input)
       else { return plain }
-      order = wanted + keys.filter { key in !wanted.contains { $0.expression.isSame(as: key) } }.map { SortKey($0) }
+      order = first + keys.filter { key in !first.contains { $0.expression.isSame(as: key) } }.map { SortKey($0) }
     }
-    let part = min(1, max(limit, 1) / groups(keys, of: plain.rows))
-    let inOrder = plan(input, needed: needed, filters: filters, wanted: order, limit: plain.rows * part)
-    guard Planner.satisfies(inOrder.order, wanted), isGrouped(inOrder.order, keys.map { SortKey($0) }),
-      inOrder.cost(ofFraction: part) < plain.cost + plain.rows * (1 - part) * Cost.merge
-    else { return plain }
+    func share(by keys: [TypedExpression]) -> Double { min(1, max(limit, 1) / groups(keys, of: plain.rows)) }
+    // The other keys may divide nothing, as a city's country does, and conditions may leave few values of these.
+    func share(along some: [SortKey]) -> Double {
+      let peers = some.compactMap { self.peers(in: $0.expression) }.min() ?? 0
+      return max(share(by: some.map(\.expression)), min(1, limit * peers / max(plain.rows, 1)))
+    }
+    func isReady(_ node: PlanNode) -> Bool {
+      Planner.satisfies(node.order, first) && isGrouped(node.order, keys.map { SortKey($0) })
+    }
+    var read = first.count < min(wanted.count, keys.count) ? share(along: first) : share(by: keys)
+    var inOrder = plan(input, needed: needed, filters: filters, wanted: order, limit: plain.rows * read)
+    if !isReady(inOrder), case let shared = Planner.shared(inOrder.order, order), shared > 0,
+      keys.allSatisfy({ isMovable($0) && ValueOrder($0.type.id) != nil })
+    {
+      read = max(read, share(along: Array(order.prefix(shared))))
+      inOrder = sorted(inOrder, order, saved: input.slots.intersection(needed))
+    }
+    guard isReady(inOrder), inOrder.cost(ofFraction: read) < plain.cost + plain.rows * (1 - read) * Cost.merge else {
+      return plain
+    }
     // All may be read: HAVING may let no group through, and an order that nobody asks for spares no sort.
     let isUnsure = isFiltered || wanted.isEmpty && !order.isEmpty
     return isUnsure && inOrder.cost > plain.cost + plain.rows * Cost.hashBuild ? plain : inOrder
@@ -409,7 +422,9 @@ extension Planner {
   ) -> PlanNode? {
     // Planned twice: not where that would double within doubles.
     guard operation.kind == .union, operation.all, let limit, !wanted.isEmpty, case let parts = parts(of: operation),
-      parts.allSatisfy({ isTablesAlone($0.plan) && !$0.columns.contains(where: \.callsVolatile) })
+      parts.allSatisfy({ !$0.columns.contains(where: \.callsVolatile) }),
+      parts.allSatisfy({ isTablesAlone($0.plan) })
+        || plain.cost > 10 * Cost.leastRows && parts.allSatisfy(\.plan.isRepeatable) && spendOnReplanning()
     else { return nil }
     let saved = needed.union(slots(wanted.map(\.expression))).intersection(SlotSet(operation.slots))
     var members = MembersPlan()

@@ -62,6 +62,8 @@ extension Planner {
     default: break
     }
     result.isSteady = node.isSteady
+    // A join that is left out may have known more of the order than its side does: see `JoinTies`.
+    if !node.order.isEmpty { result.order = node.order }
     return result
   }
 

@@ -41,6 +41,16 @@ extension Planner {
       child = plan(
         telling(window.input, enough, filters: below), needed: inner, filters: below, wanted: keys,
         limit: taken)
+      if taken == nil, let limit, child.cost > 10 * Cost.leastRows,
+        Planner.shared(child.order, keys) == 0 || 2 * child.startup > child.cost,
+        Planner.shared(keys, wanted) > 0,
+        let read = rowsWithPeers(of: window, above, by: keys[0], among: child.rows, limit: limit),
+        window.input.isRepeatable, spendOnReplanning(),
+        case let other = plan(window.input, needed: inner, filters: below, wanted: keys, limit: read),
+        Planner.shared(other.order, keys) > 0, other.cost(of: read) < child.cost
+      {
+        child = other
+      }
     }
     let saved = window.input.slots.intersection(inner)
     if !keys.isEmpty, !Planner.satisfies(child.order, keys) { child = sorted(child, keys, saved: saved) }
@@ -57,11 +67,9 @@ extension Planner {
   private func rowsTaken(of window: WindowNode, _ filters: [TypedExpression], limit: Double?) -> Double? {
     guard WindowReach(window) != nil else { return nil }
     if let ceiling = window.ceiling(under: filters), let key = window.order.first?.expression {
-      var (last, peers) = (100.0, 1.0)
+      var last = 100.0
       if case .int(let known)? = folded(withValues(ceiling.value)).constantValue { last = Double(max(known, 1)) }
-      if let slot = key.columnSlot, let column = tableColumn(slot), let values = distinctValues(key) {
-        peers = rows(column.0) / max(values, 1)
-      }
+      let peers = peers(in: key) ?? 1
       return ceiling.item.counting == .denseRank ? last * peers : last + peers
     }
     // `rank() = 1` lets a few rows of each partition through, however long that is.
@@ -70,6 +78,26 @@ extension Planner {
       return nil
     }
     return filters.reduce(limit) { $0 / max(selectivity($1), 1e-6) }
+  }
+
+  /// The same where all rows are needed that are equal in the window's first key: by the window, or by a sort above it.
+  private func rowsWithPeers(
+    of window: WindowNode, _ filters: [TypedExpression], by key: SortKey, among rows: Double, limit: Double
+  )
+    -> Double?
+  {
+    guard !window.partition.isEmpty || WindowReach(window) != nil, let own = peers(in: key.expression) else {
+      return nil
+    }
+    // A join may multiply them.
+    let peers = max(own, rows / groups([key.expression], of: rows))
+    guard let filter = filters.first else { return limit + peers }
+    // The first row of each partition must pass: `n = 2` may find none at all.
+    let functions: [WindowFunction] = [.rowNumber, .rank, .denseRank]
+    guard filters.count == 1, let comparison = filter.comparison?.0,
+      let last = functions.compactMap({ lastNumber($0, of: window, filters) }).first, comparison != .equal || last == 1
+    else { return nil }
+    return (limit + 1) * peers
   }
 
   /// Whether a condition reads the slots of `rows` only within `keys`, so that rows with the same keys pass or fail together.

@@ -40,6 +40,8 @@ final class Planner {
   var mayReadWhole = true
   /// How many more derived tables may be planned again, for an order.
   private var replanningsLeft = 32
+  /// How many more may be, to give the order of a join.
+  var leadsLeft = 256
   var workMemoryBytes = 0
   /// All that is read may then conflict, and to remember a row that an index names costs about as much as to search for it.
   var isSerializable = false
@@ -533,7 +535,13 @@ final class Planner {
     }
     let inner = needed.union(slots(kept.map(\.expression))).union(slots(above)).subtracting(computed)
     let isOwn = wanted.contains { !slots($0.expression).isDisjoint(with: computed) }
-    let order = isOwn ? self.order(wanted, below: own) : wanted
+    var (order, limit) = (isOwn ? self.order(wanted, below: own) : wanted, limit)
+    if order.count < wanted.count {
+      // Rows that are equal in its first keys are all read, and sorted above. A join may make any number of them.
+      let peers = order.compactMap { self.peers(in: $0.expression) }.min()
+      limit = if let limit, let peers, input.scannedTable != nil { limit + peers } else { nil }
+      if limit == nil { order = [] }
+    }
     let (rows, pushed) = settled(input, below, after: own.values)
     var child = plan(rows, needed: inner, filters: pushed, wanted: order, limit: limit)
     // Above, the order is known by what is computed here.
@@ -569,12 +577,12 @@ final class Planner {
     return kept + second.map { ($0.slot, substitute($0.expression, copies)) }
   }
 
-  /// An order in terms of what the slots are computed of; empty if that cannot be said.
+  /// An order in terms of what the slots are computed of, as far as that can be said.
   private func order(_ wanted: [SortKey], below own: [FrameSlot: TypedExpression]) -> [SortKey] {
     var order: [SortKey] = []
     for var key in wanted {
       let used = slots(key.expression).intersection(SlotSet(own.keys))
-      guard canReplace(own, in: key.expression), used.allSatisfy({ isMovable(own[$0]!) }) else { return [] }
+      guard canReplace(own, in: key.expression), used.allSatisfy({ isMovable(own[$0]!) }) else { break }
       key.expression = substitute(key.expression, own)
       order.append(key)
     }

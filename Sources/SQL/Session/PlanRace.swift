@@ -23,6 +23,13 @@ struct PlanOrigin {
   /// `Settings.meaning`: under others, its constants may be read as other values.
   let settings: UInt64
 
+  /// Whether an execution that begins now could come to a second plan.
+  func mayPlanAgain(_ session: SQLSession) -> Bool {
+    guard settings == session.settings.meaning, session.settings.frequent.triesSecondPlans else { return false }
+    // At repeatable read a transaction soon stops minding its reads.
+    return session.transaction?.isolation != .serializable || session.transaction?.isMindfulOfReads == false
+  }
+
   func plan(_ session: SQLSession, for values: ParameterValues?, mayHope: Bool = true) throws(SQLError)
     -> (binder: Binder, plan: PlannedStatement)
   {
@@ -98,9 +105,7 @@ final class PlanRace {
   /// Called in the middle of the first plan; returns at which effort it is to be called again.
   private func consider(_ effort: Double) throws(SQLError) -> Double {
     guard answer == nil else { throw Self.cutOff }
-    guard let held, session.settings.isOn("synod.second_plans"), origin.settings == session.settings.meaning else {
-      return .infinity
-    }
+    guard let held, origin.mayPlanAgain(session) else { return .infinity }
     guard session.transaction?.isMindfulOfReads == false, !ProcessMemory.isTight else { return 2 * effort }
     do throws(SQLError) {
       if second == nil { second = try planAgain() }

@@ -250,6 +250,7 @@ struct Settings: Sendable {
     /// Whether `'…'` has escapes, as before standard_conforming_strings.
     let escapesStrings: Bool
     let checksAsserts: Bool
+    let triesSecondPlans: Bool
     enum MessageLevel: Comparable { case debug, notice, warning, error }
     let leastMessage: MessageLevel
 
@@ -264,6 +265,7 @@ struct Settings: Sendable {
       isSynchronous = settings.value("synchronous_commit") != "off"
       escapesStrings = !settings.isOn("standard_conforming_strings")
       checksAsserts = settings.isOn("plpgsql.check_asserts")
+      triesSecondPlans = settings.isOn("synod.second_plans")
       leastMessage =
         switch settings.value("client_min_messages") ?? "" {
         case "error": .error

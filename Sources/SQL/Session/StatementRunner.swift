@@ -86,7 +86,7 @@ final class StatementRunner {
     _ session: SQLSession, _ parameters: [Datum], lending lent: ValueBuffer? = nil, atMost limit: Int = .max,
     _ row: (UnsafeBufferPointer<Value>) throws(SQLError) -> Void
   ) throws(SQLError) -> String {
-    guard let hope = plan.hope, let origin else {
+    guard let hope = plan.hope, let origin, origin.mayPlanAgain(session) else {
       return unsafe try runAlone(session, parameters, lending: lent, atMost: limit, row)
     }
     return unsafe try PlanRace(self, session, origin, hope, atMost: limit).run(parameters, lending: lent, row)

@@ -39,8 +39,8 @@ struct GarbageFilter {
 
   /// Behind an entry that is not kept, none of its key is.
   mutating func keeps(_ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind) -> Bool {
-    if unsafe !hasKey || !lastKey.isEqual(key) {
-      unsafe lastKey.assign(key)
+    if unsafe !hasKey || lastKey.count != key.count || lastKey.sharedCount(key) < key.count {
+      unsafe lastKey.assign(few: key)
       hasKey = true
       isDecided = false
     }

@@ -50,6 +50,7 @@ extension Engine {
 
   /// Holds back who is about to stage more while the flush is behind, for a moment at most. Others' commits go on.
   package func awaitRoomForStaged() {
+    defer { store.options.pace?.expectStagedPart() }
     let seen = progress.load()
     let isBehind = writer.withLock { !$0.waiting.isEmpty && $0.flushFailure == nil && hasMuchStaged($0.active) }
     guard options.background, isBehind else { return }
@@ -260,8 +261,7 @@ final class TakenCursor: InternalCursor {
     into rows: RowBatch, before limit: UnsafeRawBufferPointer?, at snapshot: Version
   ) -> Bool {
     guard version <= snapshot else { return false }
-    // Where the last one is before the limit, none needs to be compared with it.
-    let isBounded = unsafe limit.map { unsafe compareKeys(key(batch.count - 1), $0) >= 0 } ?? false
+    let isBounded = unsafe !isBatch(before: limit)
     while true {
       if kind == .put { unsafe rows.addCopy(key, value) }
       guard !rows.isFull, let next = nextWrite(from: place + 1) else { return true }
@@ -269,18 +269,41 @@ final class TakenCursor: InternalCursor {
       stand(on: next)
     }
   }
+
+  /// Where the last one is before the limit, none needs to be compared with it.
+  func isBatch(before limit: UnsafeRawBufferPointer?) -> Bool {
+    unsafe limit.map { unsafe compareKeys(key(batch.count - 1), $0) < 0 } ?? true
+  }
+
+  /// Writes what it has read, from the entry that it stands on, and moves forward to the next. Returns how many records those were.
+  func writeBatch(to output: TableOutput) throws(StorageError) -> Int {
+    let (places, version) = unsafe (place..<batch.count, version)
+    for place in places {
+      guard let write = unsafe StagedWrite(batch.value(place)), unsafe write.kind != StagedWrite.nothing else {
+        continue
+      }
+      unsafe try output.add(
+        key(place), version, write.kind == WriteBatch.Kind.put.rawValue ? .put : .delete, write.value)
+    }
+    try move(from: places.upperBound)
+    return places.count
+  }
 }
 
 /// Staged writes on their way to tables, beside the entries of the memtable that takes them in. One thread.
 final class TakenWrites {
   private let cursor: MergingCursor<TakenCursor>
+  /// Where there is a single interval. `cursor` then keeps nothing of its own, and goes wherever this does.
+  private let only: TakenCursor?
   private let engine: Engine
   private var count = 0
 
   init(_ intervals: [StagedInterval], _ engine: Engine) throws(StorageError) {
     self.engine = engine
     let state = engine.states.current
-    cursor = MergingCursor(intervals.map { (TakenCursor($0, in: state, .borrow), $0.version) })
+    let cursors = intervals.map { TakenCursor($0, in: state, .borrow) }
+    only = cursors.count == 1 ? cursors[0] : nil
+    cursor = MergingCursor(cursors.map { ($0, $0.version) })
     try cursor.seekToFirst()
   }
 
@@ -291,21 +314,27 @@ final class TakenWrites {
     while cursor.isValid {
       let order = unsafe compareKeys(cursor.key, key)
       if order > 0 || (order == 0 && cursor.version < version) { return }
-      try writeOne(to: output)
+      unsafe try writeSome(before: key, to: output)
     }
   }
 
   func writeRest(to output: TableOutput) throws(StorageError) {
-    while cursor.isValid { try writeOne(to: output) }
+    while cursor.isValid { unsafe try writeSome(before: nil, to: output) }
   }
 
-  private func writeOne(to output: TableOutput) throws(StorageError) {
-    unsafe try output.add(cursor.key, cursor.version, cursor.kind, cursor.value)
-    try cursor.next()
+  /// One entry at least.
+  private func writeSome(before limit: UnsafeRawBufferPointer?, to output: TableOutput) throws(StorageError) {
+    let before = count
+    if let only, unsafe only.isBatch(before: limit) {
+      count += try only.writeBatch(to: output)
+    } else {
+      unsafe try output.add(cursor.key, cursor.version, cursor.kind, cursor.value)
+      try cursor.next()
+      count += 1
+    }
     // There may be very many, and whoever closes the store waits for the flush.
-    count += 1
-    guard count & 63 == 0 else { return }
+    guard count / 64 != before / 64 else { return }
     engine.headroom.takenSizeBytes.store(output.sizeBytes, ordering: .relaxed)
-    if count & 1023 == 0, engine.writer.withLock({ $0.failure == .closed }) { throw .closed }
+    if count / 1024 != before / 1024, engine.writer.withLock({ $0.failure == .closed }) { throw .closed }
   }
 }

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Glibc
 
 /// Bytes with memory of their own that is kept between uses: no allocation once it is large enough.
@@ -50,14 +51,21 @@ final class OwnedBytes: @unchecked Sendable {
     unsafe capacity = larger
   }
 
-  /// Takes a copy of `more` behind what it holds, of which it is no part.
+  /// `assign` for key after key of a table that is written.
   @inline(__always)
-  func append(_ more: UnsafeRawBufferPointer) {
-    guard let source = more.baseAddress else { return }
-    let size = unsafe count + more.count
+  func assign(few bytes: UnsafeRawBufferPointer) {
+    removeAll()
+    var output = unsafe extend(by: bytes.count)
+    unsafe output.append(few: bytes)
+  }
+
+  /// Grows by bytes that the caller writes.
+  @inline(__always)
+  func extend(by more: Int) -> RawWriter {
+    let (start, size) = unsafe (count, count + more)
     if unsafe size > capacity { unsafe grow(size, bytes) }
-    unsafe memcpy(memory + count, source, more.count)
     unsafe count = size
+    return unsafe RawWriter(memory + start)
   }
 
   func removeAll() { unsafe count = 0 }
@@ -66,7 +74,22 @@ final class OwnedBytes: @unchecked Sendable {
   @inline(__always)
   func sharedCount(_ other: UnsafeRawBufferPointer) -> Int {
     guard let start = other.baseAddress else { return 0 }
-    return unsafe commonLength(memory, start, min(count, other.count))
+    let (memory, most) = unsafe (memory, min(count, other.count))
+    guard most >= 8 else { return unsafe commonLength(memory, start, most) }
+    // Neighbours differ near their ends: the last word overlaps the one before, instead of going byte by byte.
+    var place = 0
+    while true {
+      let bits = unsafe (memory + place).loadUnaligned(as: UInt64.self) ^ (start + place).loadUnaligned(as: UInt64.self)
+      if bits != 0 || place == most &- 8 { return place &+ UInt64(littleEndian: bits).trailingZeroBitCount >> 3 }
+      place = min(place &+ 8, most &- 8)
+    }
+  }
+
+  /// `compareKeys(bytes, other)`, where their `sharedCount` is known.
+  @inline(__always)
+  func compare(_ other: UnsafeRawBufferPointer, sharing shared: Int) -> Int {
+    guard unsafe shared < min(count, other.count) else { return unsafe count &- other.count }
+    return unsafe Int(bytes[shared]) &- Int(other[shared])
   }
 
   @inline(__always)

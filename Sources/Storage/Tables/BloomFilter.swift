@@ -26,12 +26,14 @@ package enum BloomFilter {
     output.append([UInt8](repeating: 0, count: lines * lineSizeBytes))
     if lines > 0 {
       unsafe output.bytes.withUnsafeMutableBytes { all in
+        // There are lines, and so an address.
+        let first = unsafe all.baseAddress!.assumingMemoryBound(to: UInt8.self) + start
         for hash in hashes {
-          let line = start + Self.line(of: hash, count: lines) * lineSizeBytes
+          let line = unsafe first + Self.line(of: hash, count: lines) &* lineSizeBytes
           var h = UInt32(truncatingIfNeeded: hash)
           for _ in 0..<probes {
             let bit = Int(h >> 23)
-            unsafe all[line + bit >> 3] |= 1 << UInt8(bit & 7)
+            unsafe line[bit >> 3] |= 1 &<< UInt8(bit & 7)
             h = h &* 0x9E37_79B9
           }
         }

@@ -43,7 +43,8 @@ package final class TableBuilder {
   private var blockHashes = ByteWriter()
   private var keyHashes: [UInt64] = []
 
-  private let lastKey = OwnedBytes()
+  /// That of `data`, which keeps it up to date.
+  let lastKey: OwnedBytes
   private var lastVersion: UInt64 = 0
   /// Whether the filter of the current leaf has `lastKey`.
   private var isLastKeyInFilter = false
@@ -67,7 +68,9 @@ package final class TableBuilder {
     self.options = options
     self.pace = pace
     self.cache = cache
-    data = BlockBuilder(restartInterval: options.restartInterval)
+    let data = BlockBuilder(restartInterval: options.restartInterval)
+    lastKey = data.lastKey
+    self.data = data
     abridged = AbridgedLeafBuilder(options)
     longSizeBytes = options.abridger?.leastSizeBytes ?? .max
     do throws(DiskError) { file = try disk.open(path, .create) } catch { throw .disk(error) }
@@ -78,7 +81,7 @@ package final class TableBuilder {
   package var isEmpty: Bool { metadata.entryCount == 0 && rangeDeletions.isEmpty }
 
   /// About the size of the file if it were finished now.
-  package var estimatedSizeBytes: Int {
+  @inline(__always) package var estimatedSizeBytes: Int {
     Int(written) + output.count + data.estimatedSizeBytes + leaf.estimatedSizeBytes
   }
 
@@ -87,7 +90,8 @@ package final class TableBuilder {
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) throws(StorageError) {
     precondition(key.count <= WriteBatch.maximumKeySizeBytes && value.count <= WriteBatch.maximumValueSizeBytes)
-    let order = metadata.entryCount == 0 ? -1 : unsafe compareKeys(lastKey.bytes, key)
+    let shared = unsafe lastKey.sharedCount(key)
+    let order = metadata.entryCount == 0 ? -1 : unsafe lastKey.compare(key, sharing: shared)
     guard order < 0 || (order == 0 && version.rawValue < lastVersion) else {
       // A compaction of tables that were made wrongly must not make more of them.
       throw .corruption(
@@ -103,7 +107,7 @@ package final class TableBuilder {
     if value.count >= longSizeBytes, let short = unsafe options.abridger?.abridge(key, value) {
       shortForms[data.count] = (short, value.count)
     }
-    unsafe data.add(key, version: version.rawValue, isDelete: kind == .delete, value: value)
+    unsafe data.add(key, sharing: shared, version: version.rawValue, isDelete: kind == .delete, value: value)
     unsafe note(key, version, kind, value, isOlderVersion: order == 0)
   }
 
@@ -160,19 +164,19 @@ package final class TableBuilder {
 
   // MARK: Entries
 
+  @inline(__always)
   private func addToFilter(_ key: UnsafeRawBufferPointer, _ version: Version) {
     isLastKeyInFilter = true
     let seed = options.isMutated(StorageMutant.filterOnVersion) ? version.rawValue : 0
     if options.bloomBitsPerKey > 0 { unsafe keyHashes.append(xxh3(key, seed: seed)) }
   }
 
+  @inline(__always)
   private func note(
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer,
     isOlderVersion: Bool
   ) {
     metadata.entryCount += 1
-    metadata.minimumVersion = min(metadata.minimumVersion, version)
-    metadata.maximumVersion = max(metadata.maximumVersion, version)
     metadata.keySizeBytes += UInt64(key.count)
     metadata.valueSizeBytes += UInt64(value.count)
     if isOlderVersion {
@@ -188,7 +192,6 @@ package final class TableBuilder {
       }
     }
     if metadata.entryCount == 1 { metadata.lower = unsafe Array(key) }
-    if !isOlderVersion { unsafe lastKey.assign(key) }
     lastVersion = version.rawValue
   }
 
@@ -210,8 +213,11 @@ package final class TableBuilder {
 
   // MARK: Blocks
 
+  @inline(never)
   private func finishDataBlock() throws(StorageError) {
     let (low, high) = (data.minimumVersion, data.maximumVersion)
+    metadata.minimumVersion = min(metadata.minimumVersion, Version(low))
+    metadata.maximumVersion = max(metadata.maximumVersion, Version(high))
     let isLarge = data.estimatedSizeBytes >= 2 * options.blockSizeBytes
     block.removeAll()
     data.finish(into: &block)
@@ -220,6 +226,7 @@ package final class TableBuilder {
   }
 
   /// Adds the waiting block to the leaf, under a separator that is shorter than its last key where that is possible.
+  @inline(never)
   private func addToIndex(_ entry: IndexEntry, before key: UnsafeRawBufferPointer) throws(StorageError) {
     let last = lastKey.array
     // Who looks for what is between a large block and the next is sent past it: there nothing is shortened.

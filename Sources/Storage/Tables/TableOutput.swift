@@ -36,8 +36,9 @@ package final class TableOutput {
   private var deletions: [RangeDeletionBuilder.OwnedFragment]
   private var nextDeletion = 0
   private var builder: TableBuilder?
-  private let lastKey = OwnedBytes()
-  private var hasKey = false
+  /// The next cut or end of a table below, whichever comes first: before it only its size ends a table.
+  private let nextLimit = OwnedBytes()
+  private var hasLimit = true
   private var finished: [TableMetadata] = []
   private var paths: [String] = []
   private var nextBelow = 0
@@ -75,17 +76,10 @@ package final class TableOutput {
   package func add(
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) throws(StorageError) {
-    if unsafe !hasKey || !lastKey.isEqual(key) {
-      while nextCut < limits.cuts.count,
-        unsafe limits.cuts[nextCut].withUnsafeBytes({ unsafe compareKeys($0, key) <= 0 })
-      {
-        try passCut()
-      }
-      if unsafe builder != nil && shouldCut(before: key) { try finishTable(before: unsafe Array(key)) }
-      unsafe lastKey.assign(key)
-      hasKey = true
+    let size = unsafe builder.uncounted?.use { $0.estimatedSizeBytes } ?? .max
+    if unsafe size >= options.tableSizeBytes || hasLimit && compareKeys(nextLimit.bytes, key) <= 0 {
+      unsafe try chooseTable(for: key)
     }
-    if builder == nil { _ = try openBuilder() }
     unsafe try builder.uncounted?.use { (builder) throws(StorageError) in
       unsafe try builder.add(key, version, kind, value)
     }
@@ -103,6 +97,21 @@ package final class TableOutput {
     builder?.abandon()
     builder = nil
     for path in paths { try? disk.remove(path) }
+  }
+
+  @inline(never)
+  private func chooseTable(for key: UnsafeRawBufferPointer) throws(StorageError) {
+    guard unsafe builder?.lastKey.isEqual(key) != true else { return }
+    while nextCut < limits.cuts.count, unsafe limits.cuts[nextCut].withUnsafeBytes({ unsafe compareKeys($0, key) <= 0 })
+    {
+      try passCut()
+    }
+    if unsafe builder != nil && shouldCut(before: key) { try finishTable(before: unsafe Array(key)) }
+    _ = try openBuilder()
+    let ahead = [limits.cuts.dropFirst(nextCut).first, limits.below.dropFirst(nextBelow).first?.upper]
+    let limit = ahead.compactMap(\.self).min { compareKeyArrays($0, $1) < 0 }
+    hasLimit = limit != nil
+    unsafe limit?.withUnsafeBytes { unsafe nextLimit.assign($0) }
   }
 
   private func openBuilder() throws(StorageError) -> TableBuilder {

@@ -10,6 +10,7 @@ struct StagedParts {
 
   private let transaction: Transaction
   private let staged: StagedWrites
+  private let mark: StagingMark
   private var batch = WriteBatchBuilder()
   /// Of the last part; of what was there before, if there is none.
   private var newest: Version
@@ -17,6 +18,7 @@ struct StagedParts {
   init(_ transaction: Transaction, _ staged: StagedWrites) {
     self.transaction = transaction
     self.staged = staged
+    mark = staged.mark
     newest = staged.last.version
   }
 
@@ -141,8 +143,8 @@ struct StagedParts {
     _ key: UnsafeRawBufferPointer, _ kind: UInt8, _ strength: UInt8, _ value: UnsafeRawBufferPointer
   ) throws(TransactionError) {
     try StagedParts.checkSize(key.count, value.count)
-    unsafe batch.stage(staged.prefix, key, StagedWrite.head(kind, strength: strength), value)
-    if batch.estimatedSizeBytes >= Self.partSizeBytes { try commit() }
+    let size = unsafe batch.stage(mark, key, StagedWrite.head(kind, strength: strength), value)
+    if size >= Self.partSizeBytes { try commit() }
   }
 
   /// A record has a mark before the key, and one byte before the value.

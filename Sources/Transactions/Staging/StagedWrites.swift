@@ -46,12 +46,12 @@ final class StagedWrites: @unchecked Sendable {
     var origin = Version.zero
   }
 
-  static let markSizeBytes = 17
   /// The longest key that can be staged.
-  static let longestKeySizeBytes = WriteBatch.maximumKeySizeBytes - markSizeBytes
+  static var longestKeySizeBytes: Int { WriteBatch.maximumKeySizeBytes - StagingMark.sizeBytes }
   private static let mostSpaces = 1024
 
   /// What all keys of the records begin with.
+  let mark: StagingMark
   let prefix: [UInt8]
   /// Where the records are.
   let range: KeyRange
@@ -72,7 +72,9 @@ final class StagedWrites: @unchecked Sendable {
   /// The greatest key that was staged of each space (a key's first five bytes); nil: of too many spaces to be known.
   private var greatest: [UInt64: [UInt8]]? = [:]
   /// The same of the space that was asked about last: a load asks about each row.
-  private var recent: (space: UInt64, greatest: [UInt8]?)?
+  private var recentSpace: UInt64?
+  /// Empty where nothing of it is staged: no key is.
+  private var recentGreatest: [UInt8] = []
   /// Those of the spaces in which something was written, and not only locked, as the rows are that a load refers to.
   private var writtenSpaces: Set<UInt64> = []
   /// At which others find the locks.
@@ -84,12 +86,9 @@ final class StagedWrites: @unchecked Sendable {
   init(_ engine: Engine, id: UInt64) {
     self.engine = engine
     hold = engine.retainVisible()
-    var writer = ByteWriter(capacity: Self.markSizeBytes)
-    unsafe writer.append(StagedWrite.space)
     // Behind every version that was there when this node began to take commits.
-    writer.append(bigEndian: hold.version.rawValue + 1)
-    writer.append(bigEndian: id)
-    prefix = writer.bytes
+    mark = StagingMark(hold.version.advanced(by: 1), transaction: id)
+    prefix = mark.bytes
     range = KeyRange(prefix: prefix)
   }
 
@@ -139,7 +138,7 @@ final class StagedWrites: @unchecked Sendable {
   /// - Parameter hasWrites: false where all are locks.
   func noteKey(_ key: UnsafeRawBufferPointer, hasWrites: Bool) {
     guard greatest != nil else { return }
-    recent = nil
+    recentSpace = nil
     let space = unsafe Self.space(key)
     if hasWrites { writtenSpaces.insert(space) }
     if let known = greatest?[space], unsafe known.withUnsafeBytes({ unsafe compareKeys($0, key) >= 0 }) { return }
@@ -149,11 +148,12 @@ final class StagedWrites: @unchecked Sendable {
 
   /// Whether there may be a record for `key`. Rows that are loaded in the order of their keys are all new.
   func mayHave(_ key: UnsafeRawBufferPointer) -> Bool {
-    guard let greatest else { return true }
     let space = unsafe Self.space(key)
-    if recent?.space != space { recent = (space, greatest[space]) }
-    guard let known = recent?.greatest else { return false }
-    return unsafe known.withUnsafeBytes { unsafe compareKeys(key, $0) <= 0 }
+    if recentSpace != space {
+      guard let greatest else { return true }
+      (recentSpace, recentGreatest) = (space, greatest[space] ?? [])
+    }
+    return unsafe recentGreatest.withUnsafeBytes { unsafe compareKeys(key, $0) <= 0 }
   }
 
   /// Whether a record for `key` may be more than a lock.

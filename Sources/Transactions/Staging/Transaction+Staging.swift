@@ -155,8 +155,8 @@ extension Transaction {
     if let entry = unsafe writes.find(key) { return entry }
     let strength = unsafe try stagedStrength(key)
     // Whoever looks for the lock finds the record, or the entry with what the record says.
-    claim?.latch.lock()
-    defer { claim?.latch.unlock() }
+    unsafe claim.uncounted?.use { $0.latch.lock() }
+    defer { unsafe claim.uncounted?.use { $0.latch.unlock() } }
     let entry = unsafe writes.findOrAdd(key, &arena)
     unsafe writes.noteStaged(entry, strength)
     return entry
@@ -164,7 +164,7 @@ extension Transaction {
 
   /// The lock that is staged for a key that memory does not know of; nil: nothing is staged for it.
   private func stagedStrength(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UInt8? {
-    guard let staged else { return nil }
+    guard unsafe staged.uncounted?.use({ unsafe $0.mayHave(key) }) == true, let staged else { return nil }
     return try reading { () throws(StorageError) in
       unsafe try staged.record(key, at: staged.last.version, &staged.lockPin)?.strength
     }

@@ -116,7 +116,7 @@ extension Transaction {
     let operations = unsafe writes.writeCount + writes.ranges.count + (stamped?.count ?? 0) + (staged == nil ? 0 : 1)
     let bound =
       unsafe 32 + metadata.count + writes.writeSizeBytes + operations * 11 + (stamped?.sizeBytes ?? 0)
-      + (staged == nil ? 0 : 2 * StagedWrites.markSizeBytes)
+      + (staged == nil ? 0 : 2 * StagingMark.sizeBytes)
     guard bound <= WriteBatch.maximumSizeBytes else {
       throw .tooLarge(what: "the transaction", sizeBytes: bound, limitSizeBytes: WriteBatch.maximumSizeBytes)
     }

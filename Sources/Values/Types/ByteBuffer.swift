@@ -66,6 +66,13 @@ package import Syntax
     unsafe (base + count).copyMemory(from: bytes.start, byteCount: bytes.count)
     count &+= bytes.count
   }
+  /// Grows by bytes that the caller writes, and returns where.
+  @inlinable @inline(__always) package mutating func extend(by more: Int) -> UnsafeMutableRawPointer {
+    precondition(more >= 0)
+    reserve(more)
+    defer { count &+= more }
+    return unsafe base + count
+  }
   package mutating func append(_ array: [UInt8]) {
     reserve(array.count)
     unsafe array.withUnsafeBytes { source in

@@ -33,6 +33,7 @@
   private var bounds: [Value] = []
   private let constants: ConstantPool?
   private var parameters: [(bound: Int, number: Int)] = []
+  private var outerColumns: [(bound: Int, number: Int)] = []
   /// The condition has no other parts.
   private var isWhole = true
   /// The tested columns among the bits of a row's nulls; nil where some lie beyond the first word.
@@ -61,6 +62,7 @@
     for (index, bound) in given.enumerated() {
       bounds.append(pool?[index] ?? .null)
       if case .parameter(let number) = bound.node { parameters.append((index, number)) }
+      if case .column(let number) = bound.node { outerColumns.append((index, number)) }
     }
     let places = tests.flatMap(\.places)
     testedColumns = places.contains { $0 >= UInt32.bitWidth } ? nil : places.reduce(0) { $0 | 1 << $1 }
@@ -81,6 +83,13 @@
 
   /// The rows that the last `sift` has let through, in their order.
   @inlinable package subscript(_ index: Int) -> Passed { unsafe passed[index] }
+
+  /// Before each `sift`: takes over what the condition reads of other tables' rows.
+  ///
+  /// - Parameter row: has all columns of the condition, by their numbers.
+  @unsafe @inline(never) package mutating func bind(around row: UnsafePointer<Value>) {
+    for (bound, number) in outerColumns { bounds[bound] = unsafe row[number] }
+  }
 
   /// Tries up to 65,535 rows, and returns how many it lets through.
   @unsafe package mutating func sift(_ rows: Rows, _ context: borrowing EvaluationContext) -> Int {

@@ -18,7 +18,7 @@ struct SieveTest {
   let places: [Int]
   /// The outcomes that pass, as `Intrinsic.Comparison.mask` has them, with the column on the left.
   let mask: UInt8
-  /// Constants and parameters.
+  /// Constants, parameters and columns of the rows around.
   let bounds: [TypedExpression]
 
   /// - Parameter base: the number that the table's first column has in `part`.
@@ -41,7 +41,7 @@ struct SieveTest {
       return
     }
     (places, bounds) = ([own], others.map(\.unlabelled))
-    guard bounds.allSatisfy(\.isBound) else { return nil }
+    guard bounds.allSatisfy({ $0.isBound && place($0) == nil }) else { return nil }
     switch operand {
     case .int where column.isWholeNumber, .bool where column.storage == .bool: kind = .number
     case .text where column.isBytes && (mask == 0b010 || mask == 0b101): kind = .bytes
@@ -72,7 +72,12 @@ extension TypedExpression {
     if case .cast(let inner, .relabel) = node { inner.unlabelled } else { self }
   }
 
-  fileprivate var isBound: Bool { if case .parameter = node { true } else { constantValue != nil } }
+  fileprivate var isBound: Bool {
+    switch node {
+    case .parameter, .column: true
+    default: constantValue != nil
+    }
+  }
 }
 
 extension RowLayout.Column {

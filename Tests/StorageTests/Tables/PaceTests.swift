@@ -11,6 +11,10 @@ import Testing
     pace.rest(after: 1)
     #expect(pace.rests == 0)
     for round in 1...3 {
+      pace.expectStagedPart()
+      pace.rest(after: 1)
+      version.withLock { $0 += 1 }
+      pace.rest(after: 1)
       version.withLock { $0 += 1 }
       pace.rest(after: 1)
       pace.rest(after: 1)

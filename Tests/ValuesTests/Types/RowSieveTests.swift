@@ -4,7 +4,8 @@ import Values
 
 @Suite struct RowSieveTests {
   private static let types: [SQLType] = [.int2, .text, .int4, .bool, .int8, .numeric, .text, .uuid, .int4, .int2]
-  private static let base = 3
+  /// Before the table's columns lie those of a row around it, of the same types.
+  private static let base = types.count
 
   private static func number(_ type: SQLType, _ dice: inout Dice) -> Int64 {
     let greatest = type == .int2 ? Int64(Int16.max) : type == .int4 ? Int64(Int32.max) : Int64.max
@@ -48,6 +49,7 @@ import Values
     if ValueOrder(type.id)?.kind == .int, choice < 2 {
       other = choice == 0 ? TypedExpression(.parameter(1), .int8) : .column(base + 2, .int4)
     }
+    if choice == 2 { other = .column(place, type) }
     let sides = [column, other].shuffled(using: &dice)
     return try resolver.operatorCall(
       ["=", "<>", "<", "<=", ">", ">="].randomElement(using: &dice)!, sides[0], sides[1], at: nil)
@@ -86,10 +88,12 @@ import Values
         return evaluator.arena.copy(buffer.bytes)
       }
       var sieve = RowSieve(condition, layout, base: Self.base)
+      let around = Self.types.map { Self.value($0, &dice, evaluator.arena) }
+      sieve.bind(around: around)
       let passed = Self.sift(rows, &sieve, evaluator.context)
       #expect(passed.map(\.place) == Set(passed.map(\.place)).sorted())
       for (place, row) in rows.enumerated() {
-        var frame = [Value](repeating: .null, count: Self.base + layout.count)
+        var frame = around + [Value](repeating: .null, count: layout.count)
         try frame.withUnsafeMutableBufferPointer { try decoder.decode(row, into: $0.baseAddress! + Self.base) }
         let holds = try evaluator.evaluate(condition, row: frame).isTrue
         let found = passed.first { $0.place == place }
