@@ -127,20 +127,27 @@ final class FilterSource: EvaluatingSource {
 final class GateSource: EvaluatingSource {
   private let input: RowSource
   private let condition: CompiledExpression
+  private let opensForErrors: Bool
   private var isOpen = false
 
-  init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression) throws(SQLError) {
+  init(_ state: ExecutionState, _ input: RowSource, _ condition: TypedExpression, opensForErrors: Bool) throws(SQLError)
+  {
     self.input = input
+    self.opensForErrors = opensForErrors
     self.condition = try CompiledExpression(condition, asCondition: true)
     super.init(state)
   }
   override func open() throws(SQLError) {
     refresh()
     arena.reset()
-    isOpen = unsafe try condition.holds(frame, &context)
+    do { isOpen = unsafe try condition.holds(frame, &context) } catch {
+      guard opensForErrors, !error.isLasting else { throw error }
+      isOpen = true
+    }
     if isOpen { try input.open() }
   }
   override func next() throws(SQLError) -> Bool { isOpen ? try input.next() : false }
+  override func renew() { input.renew() }
   override func close() { input.close() }
 }
 

@@ -72,7 +72,8 @@ struct SourceBuilder {
         rows = try CeilingSource(state, rows, ceiling.item.slot, atMost: ceiling.value)
       }
       return try FilterSource(state, rows, condition, over: own)
-    case .gate(let input, let condition): return try GateSource(state, try source(of: input), condition)
+    case .gate(let input, let condition):
+      return try GateSource(state, try source(of: input), condition, opensForErrors: node.opensForErrors)
     case .project(let input, let items): return try ProjectSource(state, try source(of: input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try source(of: input))
     case .nestedLoop(let kind, let outer, let inner, let condition, let innerSlots):

@@ -27,6 +27,16 @@ struct JoinLeaf {
   var isLateral: Bool { !reads.isEmpty }
 }
 
+extension [JoinLeaf] {
+  /// Takes out one that nothing reads. Those that waited for it wait for the first.
+  mutating func drop(at index: Int) {
+    remove(at: index)
+    for other in indices where self[other].anchor >= index {
+      self[other].anchor = self[other].anchor == index ? 0 : self[other].anchor - 1
+    }
+  }
+}
+
 struct JoinCluster {
   struct Member {
     var leaf: Int
@@ -89,7 +99,7 @@ struct JoinCluster {
     var others: [TypedExpression] = []
     for part in leaves[index].on {
       let slots = slotsOf(part)
-      let isOwn = !slots.isEmpty && slots.isSubset(of: leaves[index].slots)
+      let isOwn = (!slots.isEmpty || part.isNeverTrue) && slots.isSubset(of: leaves[index].slots)
       if isOwn { leaves[index].filters.append(part) } else { others.append(part) }
     }
     leaves[index].on = others

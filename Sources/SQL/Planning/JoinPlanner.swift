@@ -242,7 +242,9 @@ final class JoinPlanner {
     return node
   }
 
-  private func finish(_ part: Part) -> PlanNode { planner.filtered(part.node, cluster.constant) }
+  private func finish(_ part: Part) -> PlanNode {
+    planner.gated(by: cluster.constant, over: part.slots) { planner.filtered(part.node, $0) }
+  }
 
   /// The relations as they are written.
   private var written: JoinOrder.Tree {
@@ -333,24 +335,25 @@ final class JoinPlanner {
   }
 
   /// Whether a relation may give the order of another's column better than that one does. Many of its rows may fail together
-  /// for one of the other, and so do all its nulls.
+  /// for one of the other, and so do nulls that no index leaves out.
   private func mayStandIn(_ relation: Int, by keys: [SortKey]) -> Bool {
     let (leaf, column) = (cluster.leaves[relation], keys[0].expression)
     let isNarrowed = !leaf.filters.isEmpty || usable(relation, ~bit(relation)).nonzeroBitCount > 1
     guard isNarrowed || keys.count > 1 || planner.isKey(column) else { return false }
     guard keys[0].nullsFirst, !planner.isNeverNull(column, in: leaf.plan) else { return true }
-    guard let scan = leaf.plan.scannedTable, let sample = planner.sample(of: scan) else { return false }
-    return sample.hits([TypedExpression(.isNull(column, negated: false), .bool)]).rows.rowCount == 0
+    return planner.presence(of: keys, relation, in: cluster) != nil
   }
 
-  /// A row that its key finds, and its partners in a table along an index that has them in order: one person's last tasks.
+  /// A single row, and its partners in a table along an index that has them in order: one person's last tasks, or the tasks
+  /// behind the last of a page.
   private func behindOneRow(_ relation: Int, in keys: [SortKey], taken: Double, limit: Double?) -> Part? {
     let leaf = cluster.leaves[relation]
-    func isOne(_ other: Int) -> Bool {
-      guard case .scan(let plan) = bases[other].kind, plan.path.isPoint else { return false }
-      return other != relation && order.relations[other].requires == 0 && order.isHashed(bit(other), bit(relation))
+    guard !keys.isEmpty, leaf.plan.scannedTable != nil else { return nil }
+    let singles = cluster.leaves.indices.filter {
+      $0 != relation && order.relations[$0].requires == 0 && planner.hasOneRowAtMost(bases[$0])
+        && usable(relation, bit($0)) != 0
     }
-    guard !keys.isEmpty, leaf.plan.scannedTable != nil, let one = cluster.leaves.indices.first(where: isOne) else {
+    guard let one = singles.first(where: { order.isHashed(bit($0), bit(relation)) }) ?? singles.first else {
       return nil
     }
     let join = join(part(one, bases[one]), part(relation, bases[relation]), limit: limit)
@@ -444,7 +447,7 @@ final class JoinPlanner {
   /// Whether rows that no lookup asks for can bring neither an error nor a conflict.
   private func mayReadUnasked(_ relation: Int) -> Bool {
     guard case .scan = cluster.leaves[relation].plan, !planner.isSerializable else { return false }
-    return cluster.leaves[relation].filters.allSatisfy { filter in !filter.contains { !$0.isLeakproofStep } }
+    return !cluster.leaves[relation].filters.contains(where: \.mayFail)
   }
 
   /// A hash join that gives its rows in an order of `a`: see `OrderedJoinSource`.
@@ -469,7 +472,7 @@ final class JoinPlanner {
     var node = planner.product(
       join.kind, a.node, marked(b), TypedExpression.conjunction(planner.ordered(join.conditions)),
       saved: saved.sorted(),
-      cost: a.node.cost + b.node.cost, rows: join.rows)
+      cost: a.node.cost + b.node.cost, rows: join.rows, isRepeatable: isRepeatable)
     node.startup += b.node.cost
     return node
   }
@@ -644,11 +647,12 @@ final class JoinPlanner {
     else { return nil }
     let asked = a.node.rows * min(1, (taken ?? .infinity) / max(join.rows, 1))
     let isOne = if case .scan(let plan) = one.kind { plan.path.isPoint } else { false }
+    let inner = planner.spared(one, unless: cluster.leaves[leaf].on, over: b.slots, isRepeatable: isRepeatable)
     let kept = planner.memoized(
-      one, of: cluster.leaves[leaf], by: join.conditions, outer: (asked, a.slots),
+      inner, of: cluster.leaves[leaf], by: join.conditions, outer: (asked, a.slots),
       saved: b.slots.intersection(join.needed).sorted(),
       mayRepeat: !isOne && mayRepeatKeys(a, leaf, join))
-    var node = loop(join, a.node, kept?.node ?? one, b.slots)
+    var node = loop(join, a.node, kept?.node ?? inner, b.slots)
     node.cost += max(a.node.rows, 1) * (cost(of: one, leaf, from: a.set) - one.cost)
     if walksTable(one, with: a.node) { node.cost -= a.node.rows * (Planner.Cost.point - 2 * Planner.Cost.neighbour) }
     if !isOne { node.fanOut = fanOut(a, leaf, join) }

@@ -285,7 +285,7 @@ enum KeyConditions {
   {
     let conjuncts = arm.conjuncts
     guard conjuncts.contains(where: { slots($0).isDisjoint(with: own) }) else { return conjuncts }
-    return conjuncts.filter { conjunct in !conjunct.contains { !$0.isLeakproofStep } }
+    return conjuncts.filter { conjunct in !conjunct.mayFail }
   }
 
   /// What the subject equals in each arm, constants once; nil if an arm does not say.

@@ -20,6 +20,8 @@ package struct PlanNode: Sendable {
   var isSteady = false
   /// Of a hash join: nobody can tell whether rows of the side that is not kept were computed, if they have no partner.
   var maySpareRows = false
+  /// Of a gate whose condition is tested once more: see Planner+Gates.swift.
+  var opensForErrors = false
   /// Of a hash join: the order of the side that is not kept, in which it has to give its rows.
   var keptOrder: [SortKey]?
   /// Of a nested loop.
@@ -91,7 +93,7 @@ package struct AccessPath: Sendable {
   package var upper: RangeBound?
   /// More of them: which is the narrowest shows when it runs. Their conditions stay filters.
   package var otherEnds: [(bound: RangeBound, isLower: Bool)] = []
-  /// Without other bounds: the entries whose first column is null are left out.
+  /// Without ends: the entries are left out whose column after the equal ones is null.
   package var skipsNulls = false
   /// In the place of all bounds; `index` is that of its first list.
   var listing: Listing?
@@ -112,10 +114,11 @@ package struct AccessPath: Sendable {
   package var conditions: [TypedExpression] = []
   /// What its first columns equal, as far as those are single values.
   var equalValues: [TypedExpression] { equal.compactMap { if case .equal(let value) = $0 { value } else { nil } } }
+  /// Whether the column after the equal ones is bounded.
+  var hasEnds: Bool { lower != nil || upper != nil || skipsNulls || overlapped != nil }
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
-    !equal.isEmpty || lower != nil || upper != nil || skipsNulls || listing != nil || overlapped != nil
-      || identities != nil || skips != nil
+    !equal.isEmpty || hasEnds || listing != nil || identities != nil || skips != nil
   }
 }
 

@@ -18,6 +18,7 @@ extension Planner {
   func read(
     _ scan: TableScan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
+    if excludeEachOther(filters) { return PlanNode(.empty, rows: 0, cost: 0) }
     var node = cheapestWay(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
     // `WHERE city = $1 ORDER BY city, made`, where no index begins with the city.
     if wanted.count > 1, limit != nil, Planner.shared(node.order, wanted) == 0, node.cost > Cost.leastRows,
@@ -131,7 +132,7 @@ extension Planner {
       // What says nothing of the row may be there to keep the bounds from failing.
       let guards = TypedExpression.conjunction(own.filter { slots($0).isDisjoint(with: scan.slots) })
       nodes.append(
-        guards.map { PlanNode(.gate(node, $0), rows: node.rows, startup: node.startup, cost: node.cost) } ?? node)
+        guards.map(node.behindGate) ?? node)
     }
     let all = PlanNode(.append(nodes.map { ($0, []) }, slots: []), rows: rows, cost: cost)
     guard isByKeys, let key = scan.keySlot else { return all }

@@ -12,7 +12,7 @@ extension Planner {
     var stored: SlotSet = []
     input.forEachNode { if case .scan = $0 { stored.formUnion($0.ownSlots) } }
     func isSilent(_ expression: TypedExpression) -> Bool {
-      !expression.contains { !$0.isLeakproofStep } && slots(expression).intersection(own).isSubset(of: stored)
+      !expression.mayFail && slots(expression).intersection(own).isSubset(of: stored)
     }
     func isHarmless(_ condition: TypedExpression) -> Bool {
       switch condition.node {
@@ -32,6 +32,8 @@ extension Planner {
 }
 
 extension TypedExpression {
+  var mayFail: Bool { contains { !$0.isLeakproofStep } }
+
   /// Whether this step, its operands aside, neither fails nor does anything, whatever the values.
   var isLeakproofStep: Bool {
     switch node {

@@ -41,6 +41,17 @@ extension Planner {
     for index in cluster.leaves.indices where index != relation && cluster.leaves[index].kind == .inner {
       found += cluster.leaves[index].filters.compactMap(bound)
     }
+    if found.isEmpty, let present = presence(of: keys, relation, in: cluster) { found.append(present) }
     return found.filter { !mustStop(after: leaf.filters.count) && !leaf.filters.has($0) }
+  }
+
+  /// That the first key is not null, where nulls would come first and have no partner.
+  func presence(of keys: [SortKey], _ relation: Int, in cluster: JoinCluster) -> TypedExpression? {
+    guard let key = keys.first, key.nullsFirst, case let column = key.expression.withoutRelabel,
+      case let rows = cluster.leaves[relation].plan, rows.scannedTable != nil, !column.type.id.isComposite,
+      cluster.classes.contains(where: { $0.members.contains { $0.column.isSame(as: column) } }),
+      !isNeverNull(column, in: rows)
+    else { return nil }
+    return TypedExpression(.isNull(column, negated: true), .bool)
   }
 }

@@ -16,6 +16,10 @@ extension Planner {
     let a = plan(left, needed: inner, filters: below.map(\.left))
     let b = plan(right, needed: inner, filters: below.map(\.right))
     let rows = a.rows + b.rows
+    guard !conditions.contains(where: \.isNeverTrue) else {
+      let sides = [(a, leftSlots), (b, rightSlots)]
+      return filtered(oneAfterTheOther(sides, above.intersection(leftSlots.union(rightSlots)).sorted()), filters)
+    }
     let hashed = filtered(
       joinedAsWhole(.full, a, leftSlots, b, rightSlots, conditions, rows: rows, needed: inner), filters)
     guard mayMerge, rows >= 2 * Cost.leastRows, binder.routineVolatility != .volatile,
@@ -55,6 +59,20 @@ extension Planner {
       return min(sorted(node, wanted, saved: []).cost(of: taken), byHeap ?? .infinity)
     }
     return cost(merged) < cost(hashed) ? merged : hashed
+  }
+
+  /// `ON false`: the rows of each side, with nulls for the other.
+  private func oneAfterTheOther(_ sides: [(rows: PlanNode, own: SlotSet)], _ needed: [FrameSlot]) -> PlanNode {
+    var members = MembersPlan()
+    for (side, own) in sides {
+      let nulls = needed.filter { !own.contains($0) }.map {
+        (slot: $0, expression: TypedExpression.constant(.null, binder.slotTypes[$0]))
+      }
+      members.parts.append(MembersPlan.Part(plan: PlanNode(.project(side, nulls), rows: side.rows, cost: side.cost)))
+    }
+    return PlanNode(
+      .members(members), rows: sides.reduce(0) { $0 + $1.rows.rows }, startup: sides[0].rows.startup,
+      cost: sides.reduce(0) { $0 + $1.rows.cost })
   }
 
   /// A comparison of the column that USING makes of two, as it holds of each.

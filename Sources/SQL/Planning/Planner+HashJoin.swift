@@ -42,7 +42,8 @@ extension Planner {
     var joining = JoinCost.hash(kept: kept.rows, others: other.rows, output: rows)
     if keys.isEmpty, kind != .full {
       guard min(kept.rows, other.rows) > Self.mostRowsTried, Band(residual, kept: keptSaved) != nil else {
-        return product(kind, other, kept, residual, saved: keptSaved, cost: cost, rows: rows)
+        return product(
+          kind, other, kept, residual, saved: keptSaved, cost: cost, rows: rows, isRepeatable: isRepeatable())
       }
       // How narrow a band is nobody knows: lookups, which read neither side whole, keep their advantage.
       joining = JoinCost.product(other.rows, kept.rows, output: rows)
@@ -107,13 +108,14 @@ extension Planner {
 
   func product(
     _ kind: JoinKind, _ outer: PlanNode, _ inner: PlanNode, _ condition: TypedExpression?, saved: [FrameSlot],
-    cost: Double, rows: Double
+    cost: Double, rows: Double, isRepeatable: @autoclosure () -> Bool
   ) -> PlanNode {
     let kept =
       isCheap(inner)
       ? inner : PlanNode(.materialize(inner, slots: saved), rows: inner.rows, startup: inner.cost, cost: inner.cost)
+    let tried = spared(kept, unless: condition?.conjuncts ?? [], over: SlotSet(saved), isRepeatable: isRepeatable())
     return PlanNode(
-      .nestedLoop(kind, outer: outer, inner: kept, condition: condition, innerSlots: saved), rows: rows,
+      .nestedLoop(kind, outer: outer, inner: tried, condition: condition, innerSlots: saved), rows: rows,
       startup: outer.startup, cost: cost + JoinCost.product(outer.rows, inner.rows, output: rows), order: outer.order)
   }
 

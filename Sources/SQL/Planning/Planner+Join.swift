@@ -16,9 +16,12 @@ extension Planner {
     var leaves = relations(node, filters, &conditions, isDeep: true)
     if leaves.count > JoinOrder.mostRelations { leaves = relations(node, filters, &conditions, isDeep: false) }
     if mustStop(after: 64 * leaves[0].slots.count) { return PlanNode(.empty, rows: 0, cost: 0) }
+    useNamedValues(&leaves, &conditions, needed: needed)
     dropUnread(&leaves, needed.union(slots(conditions)))
     guard leaves.count > 1 else {
-      return plan(leaves[0].plan, needed: needed, filters: conditions, wanted: wanted, limit: limit)
+      return gated(by: conditions, over: leaves[0].slots) {
+        plan(leaves[0].plan, needed: needed, filters: $0, wanted: wanted, limit: limit)
+      }
     }
     for index in leaves.indices where leaves[index].kind == .left {
       // What other joins compare of it is read, too.
@@ -93,6 +96,7 @@ extension Planner {
         flattenSide(right, &leaves, &conditions, isDeep)
       } else {
         let anchor = leaves.count
+        conditions += takeOuterParts(&parts, of: kind, rightSlots)
         // What a semi join compares holds of all its rows, though it is tested nowhere else.
         let implied = conditions.count..<conditions.count + (kind == .semi ? parts.count : 0)
         conditions += parts.prefix(implied.count)
@@ -112,6 +116,14 @@ extension Planner {
     }
   }
 
+  /// `EXISTS (… AND a.kind = 'post')` asks that of a's rows, whatever their partners. What may fail stays behind the join's keys.
+  private func takeOuterParts(_ on: inout [TypedExpression], of kind: JoinKind, _ right: SlotSet) -> [TypedExpression] {
+    guard kind == .semi else { return [] }
+    let (outer, rest) = split(on, acrossRows: { part in slots(part).isDisjoint(with: right) && !part.mayFail })
+    on = rest
+    return outer
+  }
+
   /// A LATERAL subquery that names the other side only in conditions, without those: they become the join's, which may then be
   /// made by a hash table, or from either side. Not where it computes anything, which it would do for rows without a partner.
   private func unbound(_ right: LogicalPlan, from left: LogicalPlan, _ on: inout [TypedExpression]) -> LogicalPlan {
@@ -121,7 +133,7 @@ extension Planner {
       switch node {
       case .scan, .join(.inner, _, _, _), .filter:
         computes = computes || node.expressions.contains(where: hasCorrelatedSubquery)
-      case .project: computes = computes || node.expressions.contains { $0.contains { !$0.isLeakproofStep } }
+      case .project: computes = computes || node.expressions.contains { $0.mayFail }
       default: computes = true
       }
     }
@@ -186,8 +198,7 @@ extension Planner {
           $0 == index || leaves[$0].reads.union(slots(leaves[$0].on)).isDisjoint(with: leaf.slots)
         })
       else { continue }
-      leaves.remove(at: index)
-      for other in leaves.indices where leaves[other].anchor > index { leaves[other].anchor -= 1 }
+      leaves.drop(at: index)
     }
   }
 
@@ -211,6 +222,8 @@ extension Planner {
     case .aggregate(let node) where node.sets.count == 1:
       return node.keys.allSatisfy { key in known.contains { $0.columnSlot == key.slot } }
     case .distinct(_, let keys): return keys.allSatisfy { key in known.contains { $0.isSame(as: key) } }
+    case .setOperation(let node) where !node.all:
+      return SlotSet(node.slots).isSubset(of: SlotSet(known.compactMap(\.columnSlot)))
     case .scan(let scan) where scan.asOf == nil && (scan.isOnly || !binder.catalog.hasMembers(scan.table)):
       return scan.table.indexes.contains { index in
         index.refusesDuplicates && index.predicate == nil

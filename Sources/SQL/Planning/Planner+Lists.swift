@@ -60,8 +60,7 @@ extension Planner {
     var path = AccessPath(index: index, keyColumns: index.keys.map(\.keyColumn))
     let (used, combinations) = addBounds(index.keys, scan, conditions, request.keys, to: &path)
     guard path.hasBounds else { return nil }
-    let hasEnds = path.lower != nil || path.upper != nil
-    let share = fraction(of: path, on: index.keys.prefix(path.equal.count + (hasEnds ? 1 : 0)), predicate, scan)
+    let share = fraction(of: path, on: index.keys.prefix(path.equal.count + (path.hasEnds ? 1 : 0)), predicate, scan)
     // The entries of a unique index do not end with their rows' keys.
     let isOrdered = path.equal.count == index.keys.count && !index.refusesDuplicates
     let sizeBytes = share * rows(scan.table) * Double(IndexList.gatheredSizeBytes)

@@ -48,6 +48,10 @@ extension Planner {
     case .and(let parts): return parts.flatMap(asCondition)
     case .isTruth(let inner, .isTrue, false): return asCondition(inner)
     case .isTruth(let inner, .isFalse, false): return asCondition(opposite(inner))
+    // What object mappers write for an empty list.
+    case .inList(_, let list, let function, let negated) where function.isStrict && !expression.callsVolatile:
+      let nulls = list.count { $0.constantValue == .null }
+      return [nulls > 0 && (negated || nulls == list.count) ? .bool(false) : expression]
     case .or(let arms):
       let open = arms.map(asCondition).filter { !$0.contains(where: \.isNeverTrue) }
       guard open.count > 1 else { return open.first ?? [.bool(false)] }

@@ -99,7 +99,7 @@ extension Planner {
     var (below, above) = ([TypedExpression](), [TypedExpression]())
     for filter in ordered(filters) {
       // What may fail passes nothing that stood before it.
-      let mayGoFirst = above.isEmpty || !filter.contains { !$0.isLeakproofStep }
+      let mayGoFirst = above.isEmpty || !filter.mayFail
       if mayGoFirst, slots(filter).isSubset(of: own) { below.append(filter) } else { above.append(filter) }
     }
     let saved = needed.union(slots(above)).intersection(own)

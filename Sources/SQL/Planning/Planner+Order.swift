@@ -88,7 +88,8 @@ private struct OrderedKeys {
     var isUnique = index.refusesDuplicates
     for (place, key) in keys.enumerated() {
       guard let expression = planner.expression(of: key, scan) else { return }
-      let isNeverNull = key.column.map { scan.table.column($0).notNull } ?? false
+      let isBounded = place == path.equal.count && path.hasEnds && path.overlapped == nil
+      let isNeverNull = isBounded || key.column.map { scan.table.column($0).notNull } ?? false
       switch place < path.equal.count ? path.equal[place] : nil {
       case .equal?: fixed.append(expression)
       case .isNull?:

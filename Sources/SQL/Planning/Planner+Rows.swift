@@ -165,7 +165,7 @@ extension Planner {
     var child = grouped(
       telling(node.input, FirstRows(node), filters: below), node.sets.count == 1 ? node.keys.map(\.expression) : [],
       needed: inner.union(slots(below)),
-      filters: below, wanted: order, limit: limit, isFiltered: !above.isEmpty)
+      filters: below, wanted: order, limit: limit, above: above)
     if node.aggregates.allSatisfy(\.call.ignoresRepeats) {
       child = thinned(child, of: .aggregate(node), computed: below)
     }
@@ -213,12 +213,14 @@ extension Planner {
 
   /// The plan of an input whose rows are put together by `keys`. Where only the first groups of an order are wanted, one that
   /// gives them in that order need not be read to its end.
+  ///
+  /// - Parameter above: what the groups have to pass.
   private func grouped(
     _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
-    wanted: [SortKey], limit: Double?, isFiltered: Bool
+    wanted: [SortKey], limit: Double?, above: [TypedExpression]
   ) -> PlanNode {
     let plain = plan(input, needed: needed, filters: filters)
-    guard let limit else { return plain }
+    guard let limit = limit.map({ $0 / max(selectivity(together: above), 0.1) }) else { return plain }
     func mayPlanAgain(_ rows: LogicalPlan) -> Bool {
       isTablesAlone(rows) || plain.cost > 10 * Cost.leastRows && rows.isRepeatable && spendOnReplanning()
     }
@@ -255,8 +257,14 @@ extension Planner {
       return plain
     }
     // All may be read: HAVING may let no group through, and an order that nobody asks for spares no sort.
-    let isUnsure = isFiltered || wanted.isEmpty && !order.isEmpty
-    return isUnsure && inOrder.cost > plain.cost + plain.rows * Cost.hashBuild ? plain : inOrder
+    let isUnsure = !above.isEmpty || wanted.isEmpty && !order.isEmpty
+    guard isUnsure, inOrder.cost > plain.cost + plain.rows * Cost.hashBuild else { return inOrder }
+    // If groups come late, a second plan hashes them.
+    guard !above.isEmpty, mayHope, !isSerializable, 2 * inOrder.cost(ofFraction: read) < plain.cost else {
+      return plain
+    }
+    hasHoped = true
+    return inOrder
   }
 
   /// How many different keys are in `rows` rows.
@@ -342,7 +350,7 @@ extension Planner {
     let inner = needed.union(slots(keys)).union(slots(above))
     var child = grouped(
       telling(input, FirstRows(groups: keys), filters: below), keys, needed: inner, filters: below, wanted: wanted,
-      limit: limit, isFiltered: !above.isEmpty)
+      limit: limit, above: above)
     child = thinned(child, of: input, computed: keys + below)
     let isSorted = isGrouped(child.order, keys.map { SortKey($0) })
     let rows = groups(keys, of: child.rows)

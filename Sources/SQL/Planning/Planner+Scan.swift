@@ -33,7 +33,7 @@ extension Planner {
     }
     let indexes = scan.table.secondaryIndexes
     for place in indexes.indices
-    where mayHelp(indexes[place], scan, keys, wanted.first) || rareValues(of: indexes[place], scan, conditions) != nil {
+    where mayHelp(indexes[place], scan, keys, wanted.first) || hasRareValues(indexes[place], scan, conditions) {
       if let found = path(scan, indexes[place], conditions, keys, needed) { paths.append(found) }
     }
     var items: [[IndexList]] = []
@@ -157,8 +157,7 @@ extension Planner {
     guard let index = path.index, !index.hasItems, path.listing == nil, !path.isIndexOnly, !path.isPoint,
       scan.guards.isEmpty
     else { return false }
-    return !condition.contains { !$0.isLeakproofStep }
-      && isCovered([], condition, index, scan)
+    return !condition.mayFail && isCovered([], condition, index, scan)
   }
 
   func places(_ slots: SlotSet, _ scan: TableScan) -> [Int] {
@@ -187,8 +186,8 @@ extension Planner {
     {
       return tested
     }
-    if let index, !path.hasBounds, let condition = rareValues(of: index, scan, conditions) {
-      (path.skipsNulls, path.conditions) = (true, [condition])
+    if let index, !path.hasEnds, let condition = presence(in: index, at: path.equal.count, scan, conditions) {
+      (path.skipsNulls, path.conditions) = (true, path.conditions + [condition])
     }
     if path.equal.count == indexKeys.count, !indexKeys.isEmpty,
       index?.refusesDuplicates ?? table.primaryIndex?.refusesDuplicates ?? false
@@ -271,15 +270,21 @@ extension Planner {
     return impliedPart(condition, slots(condition).subtracting(others)) ?? condition
   }
 
-  /// The condition that an index's first column is not null, where it mostly is.
-  private func rareValues(of index: IndexDescriptor, _ scan: TableScan, _ conditions: [TypedExpression])
+  /// Whether an index's first column is not to be null, and mostly is.
+  private func hasRareValues(_ index: IndexDescriptor, _ scan: TableScan, _ conditions: [TypedExpression]) -> Bool {
+    presence(in: index, at: 0, scan, conditions).map { fraction([$0], of: scan) < 1 / Cost.fetch } ?? false
+  }
+
+  /// The condition that a key of an index is not null, where it may be.
+  private func presence(in index: IndexDescriptor, at place: Int, _ scan: TableScan, _ conditions: [TypedExpression])
     -> TypedExpression?
   {
     conditions.first { condition in
-      guard case .isNull(let subject, true) = condition.node, !index.hasItems, let key = index.keys.first else {
+      guard case .isNull(let subject, true) = condition.node, !index.hasItems, place < index.keys.count else {
         return false
       }
-      return isSubject(subject, key, scan) && fraction([condition], of: scan) < 1 / Cost.fetch
+      let key = index.keys[place]
+      return isSubject(subject, key, scan) && key.column.map { scan.table.column($0).notNull } != true
     }
   }
 
@@ -415,6 +420,7 @@ extension PlanNode {
     switch kind {
     case .scan(let plan): plan.path.hasBounds
     case .empty: true
+    case .gate(let input, _): input.hasBounds
     default: false
     }
   }

@@ -9,16 +9,9 @@ extension Planner {
     wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     let (tree, plain) = withoutExistence(input, condition)
-    func isOnce(_ part: TypedExpression) -> Bool {
-      guard !part.contains(\.isColumn), part.constantValue == nil, !part.callsVolatile else { return false }
-      let own = input.slots
-      return !own.isEmpty && slots(part).isDisjoint(with: own)
+    return gated(by: plain, over: input.slots) {
+      plan(tree, needed: needed, filters: $0 + filters, wanted: wanted, limit: limit)
     }
-    let steady = plain.filter(isOnce)
-    let others = steady.isEmpty ? plain : plain.filter { !isOnce($0) }
-    let rows = plan(tree, needed: needed, filters: others + filters, wanted: wanted, limit: limit)
-    guard !steady.isEmpty, let once = TypedExpression.conjunction(ordered(steady)) else { return rows }
-    return PlanNode(.gate(rows, once), rows: rows.rows, startup: rows.startup, cost: rows.cost, order: rows.order)
   }
 
   /// Rows and the filters for them, where columns in those have been replaced by what they are computed of. A constant among

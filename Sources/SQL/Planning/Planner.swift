@@ -471,9 +471,8 @@ final class Planner {
     var filters = filters
     if let slow = filters.dropLast().firstIndex(where: \.isSlow), !filters.contains(where: \.callsVolatile) {
       // Only what cannot fail: `is_number(x) AND x::int > 0`.
-      func mayFail(_ filter: TypedExpression) -> Bool { filter.contains { !$0.isLeakproofStep } }
       let later = Array(filters[slow...])
-      filters.replaceSubrange(slow..., with: later.filter { !mayFail($0) } + later.filter(mayFail))
+      filters.replaceSubrange(slow..., with: later.filter { !$0.mayFail } + later.filter(\.mayFail))
     }
     guard filters.contains(where: { $0.constantValue != nil || $0.hasSubplan }) else { return filters }
     let kept = filters.filter { $0.constantValue != .bool(true) }

@@ -247,7 +247,7 @@ final class SampledTable {
   }
 
   func canTry(_ predicate: TypedExpression) -> Bool {
-    predicate.contains(\.isColumn) && !(isGuarded && predicate.contains { !$0.isLeakproofStep })
+    predicate.contains(\.isColumn) && !(isGuarded && predicate.mayFail)
       && !predicate.contains { part in
         switch part.node {
         case .column(let slot):

@@ -57,8 +57,6 @@ final class PlanRace {
   private static let mostHeldBytes = 1 << 20
   /// Ends a plan that is not wanted any more. Nobody is told of it.
   private static let cutOff = SQLError(.internalError, "a plan was given up")
-  /// The classes of errors that are not a plan's own: of the transaction, the operator, and the system.
-  private static let lastingErrors: Set<Substring> = ["40", "57", "58", "72", "XX"]
 
   private let first: StatementRunner
   private let session: SQLSession
@@ -120,7 +118,7 @@ final class PlanRace {
       allowed = allowed == 0 ? max(effort, 2.5 * cost) : effort / 2
       answer = try rows(of: plan, binder, within: allowed)
     } catch {
-      if Self.lastingErrors.contains(error.state.rawValue.prefix(2)) { throw error }
+      if error.isLasting { throw error }
       return .infinity
     }
     guard answer == nil else { throw Self.cutOff }
@@ -161,4 +159,9 @@ final class PlanRace {
     }
     return isOverdue ? nil : rows
   }
+}
+
+extension SQLError {
+  /// Whether another plan would not have spared it: it is of the transaction, the operator, or the system.
+  var isLasting: Bool { ["40", "57", "58", "72", "XX"].contains(state.rawValue.prefix(2)) }
 }

@@ -60,8 +60,19 @@ import Testing
   }
 
   @Test func nullsAreNotReadInPlaceOfKeys() {
-    let told = plan("SELECT * FROM post p JOIN author a ON a.id = p.author ORDER BY a.id DESC, p.id DESC LIMIT 3")
-    #expect(told.contains("Backward using author_pkey"), "\(told)")
+    _ = session.lines(
+      """
+      CREATE TABLE link (n serial PRIMARY KEY, tag int, post int, UNIQUE (tag, post));
+      INSERT INTO link (tag, post) SELECT tag, CASE WHEN post < 1500 THEN post END FROM label; ANALYZE
+      """)
+    for (rows, key) in [
+      ("post p JOIN author a ON a.id = p.author", "a.id"),
+      ("post p JOIN link l ON l.post = p.id WHERE tag = 5", "p.id"),
+    ] {
+      let told = plan("ANALYZE SELECT * FROM \(rows) AND \(key) <> 1 ORDER BY \(key) DESC, p.id DESC LIMIT 3")
+      #expect(told.contains(/Index Cond.*IS NOT NULL|Backward using author_pkey/), "\(told)")
+      check(rows, by: [(key, "DESC"), ("p.id", "DESC")], limit: 9)
+    }
   }
 
   @Test func anIndexMayHaveAKeyThatDecidesNothing() {

@@ -81,6 +81,22 @@ import Testing
     mutating func conditions() -> String { (0...random.below(3)).map { _ in condition() }.joined(separator: " AND ") }
   }
 
+  @Test func keysOfAFewBytesAreSortedByAll() throws {
+    let database = try TestSQL()
+    let session = database.session()
+    _ = session.lines(
+      """
+      CREATE EXTENSION citext; CREATE TABLE link (n int PRIMARY KEY, tag int, post citext NOT NULL, v int);
+      INSERT INTO link SELECT i, nullif(i % 20, 19), md5((i * 7 % 9001 * 2)::text), i FROM generate_series(1, 20000) i;
+      CREATE UNIQUE INDEX ON link (tag, post); CREATE INDEX ON link (post); ANALYZE
+      """)
+    let condition = "WHERE tag > 16 AND post >= 'F'"
+    #expect(session.lines("EXPLAIN SELECT sum(v) FROM link \(condition)").joined().contains("Intersected With"))
+    #expect(
+      session.lines("SELECT sum(v) FROM link \(condition)")
+        == session.lines("SELECT sum(v) FROM (TABLE link OFFSET 0) l \(condition)"))
+  }
+
   @Test(arguments: zip(["id", "shop, id", "name", ""], [1, 2, 3, 4] as [UInt64]))
   func listsFindWhatTheTableHas(_ key: String, _ seed: UInt64) throws {
     let twins = try Twins(key: key)

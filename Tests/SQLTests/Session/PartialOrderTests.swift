@@ -41,6 +41,29 @@ import Testing
     }
   }
 
+  @Test func groupsThatComeLateAreHashed() {
+    let query = "SELECT meter FROM reading GROUP BY 1 HAVING max(meter + 0 * value) > 598 ORDER BY 1 LIMIT 3"
+    #expect(plan(query).contains("Second Plan (answered)"), "\(plan(query))")
+    #expect(session.lines(query).dropFirst() == ["599", "600"])
+    let early = plan(query.replacing("598", with: "1"))
+    #expect(!early.contains(/rows=\d{4,} loops/), "\(early)")
+  }
+
+  @Test(arguments: ["", "DESC", "NULLS FIRST"])
+  func anIndexLeavesOutItsNulls(_ way: String) {
+    _ = session.lines("CREATE INDEX ON reading (value \(way)); CREATE INDEX ON reading (name, meter \(way))")
+    for query in [
+      "min(value), max(value) FROM #", "min(meter), max(meter) FROM # WHERE name = '3'",
+      "value FROM # WHERE value IS NOT NULL ORDER BY 1 DESC NULLS LAST LIMIT 2",
+      "meter FROM # WHERE name = '3' AND meter IS NOT NULL ORDER BY 1 NULLS FIRST LIMIT 5",
+    ] {
+      let own = "SELECT " + query.replacing("#", with: "reading")
+      let told = plan(own)
+      #expect(told.contains(/Index Cond.*IS NOT NULL/) && !told.contains(/Sort|Seq/), "\(told)")
+      #expect(session.lines(own) == session.lines("SELECT " + query.replacing("#", with: "(TABLE reading OFFSET 0) r")))
+    }
+  }
+
   @Test func whatMayNeedAllRowsReadsThemAsTheyLie() {
     for query in [
       "meter, meter / 2, sum(value) FROM reading GROUP BY 1, 2 ORDER BY 1, 2 LIMIT 400",

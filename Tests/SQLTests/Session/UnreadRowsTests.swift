@@ -1,0 +1,135 @@
+import SQL
+import Testing
+
+/// Rows are not read where a condition decides without them, or can be told the values that a single row names.
+@Suite struct UnreadRowsTests {
+  private let test: TestSQL
+  private let session: SQLSession
+
+  init() throws {
+    test = try TestSQL()
+    session = test.session()
+    _ = session.lines(
+      """
+      CREATE TABLE owner (id int PRIMARY KEY, kind text); CREATE TABLE item (id int PRIMARY KEY, n int, size numeric);
+      INSERT INTO owner SELECT i, CASE WHEN i = 2 THEN '7' ELSE 'k' || i END FROM generate_series(1, 6) i;
+      INSERT INTO item SELECT i, i % 10, 1 FROM generate_series(1, 2000) i; ANALYZE
+      """)
+  }
+
+  private func plan(_ query: String) -> String { session.lines("EXPLAIN ANALYZE \(query)").joined(separator: "\n") }
+
+  /// How often a scan of the items was begun.
+  private func scans(_ query: String) -> Int {
+    plan(query).matches(of: /Scan.* on item.*loops=(\d+)/).reduce(0) { $0 + Int($1.1)! }
+  }
+
+  @Test func whatNoRowCanPassReadsNone() {
+    for (rows, count) in [
+      ("owner LEFT JOIN item ON false", 6), ("item RIGHT JOIN owner o ON n = o.id AND 1 = 0", 6),
+      ("owner LEFT JOIN item ON n = NULL", 6), ("owner LEFT JOIN item ON current_user = 'x'", 6),
+      ("owner o JOIN item ON n = o.id AND (SELECT false)", 0),
+      ("owner o JOIN (SELECT * FROM item WHERE current_user = 'x') i ON n = o.id", 0),
+      ("item WHERE n IN (NULL)", 0), ("item WHERE n NOT IN (1, NULL)", 0), ("item WHERE n = 1 AND n = 2::int8", 0),
+      ("owner o LEFT JOIN (SELECT n FROM item UNION SELECT id FROM item) i ON n = o.id", 6),
+    ] {
+      let query = "SELECT count(*) FROM \(rows)"
+      #expect(session.lines(query).last == "\(count)" && scans(query) == 0, "\(query)\n\(plan(query))")
+    }
+    #expect(scans("MERGE INTO item USING owner o ON false WHEN NOT MATCHED THEN INSERT VALUES (-o.id)") == 0)
+    #expect(session.lines("SELECT count(*) FROM item").last == "2006")
+  }
+
+  @Test func whatLooksAlikeHasItsRows() {
+    for (rows, count) in [
+      ("item WHERE n IN (1, NULL)", 200), ("item WHERE (n IN (NULL)) IS NULL", 2000),
+      ("item WHERE NOT n NOT IN (1, NULL)", 200),
+      ("item WHERE n = 1 AND n = 1::int8", 200), ("item WHERE size = 1.0 AND size = 1.00", 2000),
+      ("owner o LEFT JOIN (SELECT n, 1 FROM item UNION SELECT id, 2 FROM item) i ON n = o.id", 12),
+      ("owner o WHERE NOT EXISTS (SELECT FROM item WHERE n = o.id AND kind = '7')", 5),
+    ] { #expect(session.lines("SELECT count(*) FROM \(rows)").last == "\(count)", "\(rows)") }
+  }
+
+  @Test func aFullJoinWithoutPartnersGivesOneSideAfterTheOther() {
+    let query =
+      "SELECT concat_ws(' ', count(*), count(kind), count(n), count(o.id + i.id)) FROM owner o FULL JOIN item i ON false"
+    #expect(session.lines(query).last == "2006 6 2000 0" && plan(query).contains("Append"))
+  }
+
+  @Test func onlyTheRowsAroundThatPassAsk() {
+    for (query, answer) in [
+      ("sum((SELECT count(*) FROM item WHERE n > o.id AND lower(kind) = '7')) FROM owner o", 1400),
+      ("sum((SELECT count(*) FROM item JOIN owner p ON p.id = n AND o.id = 2)) FROM owner o", 1200),
+      ("count(n) FROM owner o LEFT JOIN item i ON kind = '7' AND i.id = o.id", 1),
+      ("count(*) FROM owner o WHERE EXISTS (SELECT FROM item WHERE id = o.id AND kind = '7')", 1),
+      (
+        "count(*) FROM owner o, LATERAL (SELECT FROM item WHERE o.id = 1 UNION ALL SELECT FROM owner WHERE o.id = 2) x",
+        2006
+      ),
+    ] {
+      #expect(
+        session.lines("SELECT \(query)").last == "\(answer)" && scans("SELECT \(query)") == 1,
+        "\(plan("SELECT \(query)"))")
+    }
+    let told = plan("SELECT count(n) FROM owner LEFT JOIN item ON kind = '7'")
+    #expect(told.contains(/Materialize.*loops=1\)/), "\(told)")
+  }
+
+  @Test func whatIsKeptBehindAGateIsRenewed() {
+    let count = "SELECT count(n) FROM owner LEFT JOIN (SELECT n FROM item WHERE id <= o.id OFFSET 0) i ON kind = '7'"
+    #expect(session.lines("SELECT sum((\(count))) FROM owner o").last == "21")
+  }
+
+  @Test func aConditionFailsOnlyForRowsThatGetToIt() {
+    let query = "SELECT sum((SELECT count(*) FROM item WHERE n::text # kind AND kind::int > 0)) FROM owner"
+    #expect(session.lines(query.replacing("#", with: "=")).last == "200")
+    #expect(session.lines(query.replacing("#", with: "<>")).joined().contains("invalid input"))
+  }
+
+  @Test func functionsWithEffectsAreCalledAsTheyAreWritten() {
+    _ = session.lines(
+      """
+      CREATE SEQUENCE s; SELECT * FROM owner LEFT JOIN LATERAL nextval(('s' || left(kind, 0))::regclass) ON id = 2;
+      SELECT count(*) FROM item, (SELECT nextval('s') v) p WHERE n > v
+      """)
+    #expect(session.lines("SELECT currval('s')").last == "7")
+  }
+
+  @Test func conditionsAreToldNamedValues() {
+    for query in [
+      "SELECT id FROM item, (SELECT 5 v, NULL::int w) p WHERE (v IS NULL OR id = v) AND (w IS NULL OR n = w)",
+      "WITH p (v) AS (VALUES (5)) SELECT v FROM p, item WHERE v IS NULL OR id = v",
+      "WITH p AS (SELECT 5 v) SELECT id FROM p, item, p q WHERE CASE WHEN p.v = 5 THEN id = q.v END",
+      "SELECT id FROM abs(-5) v LEFT JOIN item ON v IS NULL OR id = v",
+      "SELECT id FROM (SELECT 5 v) p, item WHERE (v IS NULL OR id = v) AND NOT EXISTS (SELECT FROM owner WHERE id > v + 1)",
+      "SELECT id FROM (SELECT 5 v) p, item WHERE (v IS NULL OR id = v) AND (SELECT v = n)",
+    ] {
+      #expect(
+        session.lines(query).dropFirst() == ["5"] && plan(query).contains("Index Cond: (id = 5)"),
+        "\(query)\n\(plan(query))")
+    }
+    for (rows, count) in [
+      ("(SELECT -1 v) p LEFT JOIN item ON id = v", 1), ("item, (SELECT 1 v WHERE false) p WHERE id > v", 0),
+      ("owner LEFT JOIN (SELECT 2 v) p ON id = v WHERE v IS NULL", 5),
+      ("item, (VALUES (2), (3)) p (v) WHERE id < v", 3),
+      ("item, (SELECT 'x' v) p WHERE v ~ '^[0-9]+$' AND id = v::int", 0),
+      ("(SELECT 1 v) p, (SELECT 2 w) q WHERE v < w", 1),
+    ] { #expect(session.lines("SELECT count(*) FROM \(rows)").last == "\(count)", "\(rows)") }
+  }
+
+  @Test(arguments: [
+    "(SELECT id + n FROM item WHERE id = 1500)", "(SELECT max(id) * 250 FROM owner)",
+    "(SELECT id * 1500 FROM owner ORDER BY id LIMIT 1)",
+    "(SELECT 1500)",
+  ])
+  func aPageBeginsBehindASingleRow(_ row: String) {
+    let query = "SELECT id FROM item, \(row) p (v) WHERE id > v ORDER BY id LIMIT 2"
+    #expect(
+      session.lines(query).dropFirst() == ["1501", "1502"] && !plan(query).contains(/rows=\d\d+ loops/), "\(plan(query))")
+  }
+
+  @Test func twoRowsHaveNoCommonOrder() {
+    let query = "SELECT id FROM item, (SELECT id FROM owner LIMIT 2) p (v) WHERE id > v ORDER BY id LIMIT 3"
+    #expect(session.lines(query).dropFirst() == ["2", "3", "3"])
+  }
+}
