@@ -77,3 +77,25 @@ SELECT id, (SELECT state FROM meter m WHERE m.id = meter) FROM meter_reading ORD
 
 -- 25 a page of the groups that HAVING leaves
 SELECT meter, sum(value) FROM meter_reading GROUP BY 1 HAVING count(*) > 100 ORDER BY 1 LIMIT 20;
+
+-- 26 the same where no group passes
+SELECT meter, sum(value) FROM meter_reading GROUP BY 1 HAVING sum(value) < 0 ORDER BY 1 LIMIT 20;
+
+-- 27 an outer join that is switched off
+SELECT count(*), count(r.id) FROM shop_owner o LEFT JOIN meter_reading r ON false;
+
+-- 28 a subquery that one row asks
+SELECT sum((SELECT count(*) FROM meter_reading r WHERE o.shop = 3 AND r.value > o.shop)) FROM shop_owner o;
+
+-- 29 optional filters that WITH names
+WITH p AS (SELECT 7 AS meter, NULL::int AS value)
+SELECT count(*) FROM meter_reading r, p WHERE (p.meter IS NULL OR r.meter = p.meter) AND (p.value IS NULL OR r.value = p.value);
+
+-- 30 the page behind a row
+SELECT r.* FROM meter_reading r, (SELECT made FROM meter_reading WHERE id = 200000) c WHERE r.made > c.made ORDER BY r.made LIMIT 20;
+
+-- 31 timestamps among instants
+SELECT count(*) FROM meter_reading WHERE made = ANY ('{2024-02-01, 2024-06-01}'::timestamptz[]);
+
+-- 32 an empty list
+SELECT * FROM meter_reading WHERE value IN (NULL) ORDER BY id LIMIT 20;

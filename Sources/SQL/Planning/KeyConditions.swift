@@ -26,6 +26,8 @@ struct KeyCondition {
   var isExact = true
   /// A comparison of rows: the subjects after the first.
   var further: [TypedExpression] = []
+  /// Of an array whose length does not show.
+  var expectedCount = 10
 
   /// The condition as an equality of a key's column.
   var bound: KeyBound? {
@@ -49,7 +51,7 @@ struct KeyCondition {
   var count: Int {
     switch kind {
     case .anyOf(let list): list.count
-    case .anyElement(let array): max(array.elementCount ?? 10, 1)
+    case .anyElement(let array): max(array.elementCount ?? expectedCount, 1)
     default: 1
     }
   }
@@ -116,6 +118,7 @@ enum KeyConditions {
         }
         continue
       }
+      found += converted(list: conjunct, conjunct: index, isSubject, isValue)
       switch conjunct.node {
       case .inList(let subject, let list, let function, false):
         guard let first = list.first, function.comparison(subject.type.id, first.type.id) == .equal, isSubject(subject),
@@ -230,26 +233,6 @@ enum KeyConditions {
       return found
     }
     return TypedExpression(.call(function, [array]), SQLType(element))
-  }
-
-  /// The bounds of a comparison with a value of another type.
-  private static func converted(
-    _ subject: TypedExpression, _ comparison: Intrinsic.Comparison, _ value: TypedExpression, conjunct: Int
-  ) -> [KeyCondition] {
-    let sides = comparison == .equal ? [true, false] : comparison.isLowerBound.map { [$0] } ?? []
-    let (column, other) = (subject.type.id, value.type.id)
-    // A scan may take one of an equality's two bounds without the other.
-    let isExact = comparison != .equal && ConvertedBounds.areExact(column: column, value: other)
-    // What is greater than a value is what `<=` leaves out.
-    let isStrict = isExact && (comparison == .less || comparison == .greater)
-    return sides.compactMap { isLower in
-      ConvertedBounds.function(column: column, value: other, isLower: isLower != isStrict).map { function in
-        let bound = RangeBound(
-          expression: TypedExpression(.call(function, [value]), SQLType(column)), inclusive: !isStrict)
-        return KeyCondition(
-          kind: isLower ? .lower(bound) : .upper(bound), subject: subject, conjunct: conjunct, isExact: isExact)
-      }
-    }
   }
 
   /// What every arm of an OR says of one subject: that it is one of some values (`(a, b) IN ((1, 2), (3, 4))`), or on one side

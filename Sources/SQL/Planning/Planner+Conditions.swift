@@ -52,7 +52,8 @@ extension Planner {
   func folded(_ expression: TypedExpression) -> TypedExpression {
     let isWorthwhile = expression.contains { part in
       switch part.node {
-      case .call, .cast, .array, .isNull, .not, .isTruth, .inList, .coalesce, .nullif:
+      case .call, .cast, .array, .isNull, .not, .isTruth, .inList, .coalesce, .nullif, .quantified, .extreme,
+        .subscripts, .collate:
         !part.children.isEmpty && part.children.allSatisfy { $0.constantValue != nil }
       case .and(let parts), .or(let parts): parts.contains { $0.constantValue != nil }
       default: false

@@ -116,11 +116,11 @@ extension Planner {
     }
   }
 
-  /// `EXISTS (… AND a.kind = 'post')` asks that of a's rows, whatever their partners. What may fail stays behind the join's keys.
+  /// `EXISTS (… AND a.kind = 'post')` asks that of a's rows, whatever their partners. What may fail stays behind all that it was.
   private func takeOuterParts(_ on: inout [TypedExpression], of kind: JoinKind, _ right: SlotSet) -> [TypedExpression] {
     guard kind == .semi else { return [] }
     let (outer, rest) = split(on, acrossRows: { part in slots(part).isDisjoint(with: right) && !part.mayFail })
-    on = rest
+    if !rest.contains(where: \.mayFail) { on = rest }
     return outer
   }
 

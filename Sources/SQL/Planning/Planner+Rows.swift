@@ -27,9 +27,17 @@ extension Planner {
       let known = plain(withValues(written))
       // An index has an expression as it was written.
       if known.isColumn || written.hasParameter { items[place].expression = known }
-      return known.constantValue == nil
+      return !isSameForAll(known)
     }
     return (.project(below, items), deciding)
+  }
+
+  /// Object mappers write `ORDER BY (SELECT 1)` where they want no order.
+  private func isSameForAll(_ key: TypedExpression) -> Bool {
+    guard case .subplan(let id, _, _) = key.node, case .oneRow = binder.subqueries[id].query.plan else {
+      return key.constantValue != nil
+    }
+    return slots(key).isEmpty && isPure(key)
   }
 
   /// Sorts what `child` gives. Where that is in the order of the first keys, only rows that are equal in those are sorted
@@ -260,7 +268,9 @@ extension Planner {
     let isUnsure = !above.isEmpty || wanted.isEmpty && !order.isEmpty
     guard isUnsure, inOrder.cost > plain.cost + plain.rows * Cost.hashBuild else { return inOrder }
     // If groups come late, a second plan hashes them.
-    guard !above.isEmpty, mayHope, !isSerializable, 2 * inOrder.cost(ofFraction: read) < plain.cost else {
+    guard !above.isEmpty, mayHope, isQuery, !isSerializable, isPure(input, above),
+      2 * inOrder.cost(ofFraction: read) < plain.cost
+    else {
       return plain
     }
     hasHoped = true

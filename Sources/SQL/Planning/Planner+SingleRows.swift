@@ -20,8 +20,11 @@ extension Planner {
         guard reads(condition), !condition.callsVolatile, canReplace(values, in: condition) else { return [condition] }
         return parts(of: substitute(condition, values))
       }
-      conditions = conditions.flatMap(told)
-      for other in leaves.indices { leaves[other].on = leaves[other].on.flatMap(told) }
+      // What may fail stays behind what may be there to guard it: a table's own conditions, and the other parts of an ON.
+      conditions = conditions.filter { !reads($0) } + conditions.filter(reads).flatMap(told)
+      for other in leaves.indices where !leaves[other].on.contains(where: \.mayFail) {
+        leaves[other].on = leaves[other].on.flatMap(told)
+      }
       let read = leaves.reduce(needed.union(slots(conditions))) { $0.union($1.reads).union(slots($1.on)) }
       // An outer join needs a left side.
       if read.isDisjoint(with: own), index > 0 || leaves.dropFirst().first?.kind == .inner { leaves.drop(at: index) }

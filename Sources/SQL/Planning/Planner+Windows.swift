@@ -8,6 +8,7 @@ extension Planner {
     _ window: WindowNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey], limit: Double?
   ) -> PlanNode {
     var window = window
+    window.partition.removeAll { $0.constantValue != nil }
     // Functions that nobody reads are not computed.
     let used = needed.union(slots(filters))
     if window.items.contains(where: { !used.contains($0.slot) }), LogicalPlan.window(window).isRepeatable {

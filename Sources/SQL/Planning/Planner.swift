@@ -49,6 +49,8 @@ final class Planner {
   /// Whether a plan may count on coming across the rows for a limit soon, and whether one that was considered does.
   var mayHope = true
   var hasHoped = false
+  /// Nothing else gets a second plan.
+  private(set) var isQuery = false
   var cursorFraction = 1.0
   var pureSubqueries: [Int: Bool] = [:]
   /// By the number of their routine; nil for those that are called.
@@ -195,6 +197,7 @@ final class Planner {
   // MARK: Statements
 
   func plan(_ query: BoundQuery) -> PlannedStatement {
+    isQuery = true
     let needed = slots(query.columns.map(\.expression))
     let root =
       if case .limit = query.plan { plan(query.plan, needed: needed) } else {

@@ -86,6 +86,20 @@ import Testing
     #expect(session.lines(query.replacing("#", with: "<>")).joined().contains("invalid input"))
   }
 
+  @Test func whatGuardsAConditionStaysBeforeIt() {
+    for (rows, count) in [
+      ("owner, (SELECT 3 v) p WHERE kind::int > v AND kind < 'k'", 1),
+      (
+        "(SELECT current_user::text v) p CROSS JOIN owner o LEFT JOIN item i ON n = o.id AND v < 'A' AND i.id > v::int",
+        6
+      ),
+      (
+        "owner o, item c WHERE c.n = o.id AND EXISTS (SELECT FROM owner WHERE id = o.id AND c.n = 2 AND id < o.kind::int)",
+        200
+      ),
+    ] { #expect(session.lines("SELECT count(*) FROM \(rows)").last == "\(count)", "\(rows)") }
+  }
+
   @Test func functionsWithEffectsAreCalledAsTheyAreWritten() {
     _ = session.lines(
       """
@@ -125,7 +139,42 @@ import Testing
   func aPageBeginsBehindASingleRow(_ row: String) {
     let query = "SELECT id FROM item, \(row) p (v) WHERE id > v ORDER BY id LIMIT 2"
     #expect(
-      session.lines(query).dropFirst() == ["1501", "1502"] && !plan(query).contains(/rows=\d\d+ loops/), "\(plan(query))")
+      session.lines(query).dropFirst() == ["1501", "1502"] && !plan(query).contains(/rows=\d\d+ loops/),
+      "\(plan(query))")
+  }
+
+  @Test func constantsDecideNoOrder() {
+    for query in [
+      "id FROM item ORDER BY (SELECT 1), id", "rank() OVER (PARTITION BY 1 ORDER BY id) FROM item",
+      "id FROM item WHERE 3 = ANY ('{1, 2}') OR greatest(1, 2) = 1 OR id = 1",
+    ].map({ "SELECT \($0) LIMIT 1" }) {
+      #expect(session.lines(query).last == "1" && !plan(query).contains(/Sort|Filter/), "\(plan(query))")
+    }
+  }
+
+  @Test(arguments: ["America/Sao_Paulo", "Pacific/Apia"])
+  func listsOfOtherTypesOfTimeAreSought(_ zone: String) {
+    _ = session.lines(
+      """
+      SET TimeZone = '\(zone)'; CREATE TABLE log (d date, t timestamp, z timestamptz);
+      INSERT INTO log SELECT t, t, t FROM generate_series(timestamp '2011-10-01', '2012-03-01', '1 hour') t;
+      INSERT INTO log VALUES ('infinity', 'infinity', 'infinity'), (NULL, NULL, NULL);
+      CREATE INDEX ON log (d); CREATE INDEX ON log (t DESC); CREATE INDEX ON log (z); ANALYZE log
+      """)
+    let times = [
+      "2011-10-16 01:00", "2011-12-31", "2012-02-25 23:00", "2012-01-09", "infinity", "294276-12-29", "4714-11-26 BC",
+    ]
+    for type in ["date", "timestamp", "timestamptz"] {
+      let list = times.map { "\(type) '\($0)'" }.joined(separator: ", ")
+      for column in ["d", "t", "z", "z::date", "z::timestamp"] {
+        for condition in ["\(column) = ANY (ARRAY[\(list), NULL])", "\(column) IN (\(list))"] {
+          let query = "SELECT t FROM log WHERE \(condition) ORDER BY t::text"
+          let expected = session.lines(query.replacing("log", with: "(TABLE log OFFSET 0) l"))
+          #expect(expected.count > 2 && session.lines(query) == expected, "\(query)")
+          #expect(column.count > 1 || plan(query).contains("Index Cond"), "\(plan(query))")
+        }
+      }
+    }
   }
 
   @Test func twoRowsHaveNoCommonOrder() {
