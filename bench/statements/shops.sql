@@ -99,3 +99,9 @@ SELECT count(*) FROM meter_reading WHERE made = ANY ('{2024-02-01, 2024-06-01}':
 
 -- 32 an empty list
 SELECT * FROM meter_reading WHERE value IN (NULL) ORDER BY id LIMIT 20;
+
+-- 33 a join in which nulls are partners
+SELECT count(*) FROM shop_owner o JOIN meter_reading r ON r.meter = o.shop OR (r.meter IS NULL AND o.shop IS NULL);
+
+-- 34 the same without an index
+SELECT count(*) FROM meter a JOIN meter b ON a.place IS NOT DISTINCT FROM b.place;

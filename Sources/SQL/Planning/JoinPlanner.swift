@@ -63,7 +63,7 @@ final class JoinPlanner {
       order.conditions.append(
         JoinOrder.Condition(
           relations: condition.relations, selectivity: selectivity(ofCondition: index),
-          isEquality: condition.expression.anyComparison?.0 == .equal))
+          isEquality: condition.expression.isJoinEquality))
     }
     for index in cluster.leaves.indices { addRelation(index) }
     order.mustStop = { planner.mustStop(after: 256) }
@@ -144,7 +144,7 @@ final class JoinPlanner {
       for part in leaf.on {
         order.conditions.append(
           JoinOrder.Condition(
-            relations: relation.requires | bit(index), selectivity: 1, isEquality: part.anyComparison?.0 == .equal))
+            relations: relation.requires | bit(index), selectivity: 1, isEquality: part.isJoinEquality))
       }
     }
     if let table { relation.keys = keys(of: table, index) }
@@ -657,7 +657,7 @@ final class JoinPlanner {
     if walksTable(one, with: a.node) { node.cost -= a.node.rows * (Planner.Cost.point - 2 * Planner.Cost.neighbour) }
     if !isOne { node.fanOut = fanOut(a, leaf, join) }
     // Where there can be a hash table, that is the safer way: it costs the same however many values there turn out to be.
-    if let kept, !join.conditions.contains(where: { $0.equated != nil }) {
+    if let kept, !join.conditions.contains(where: \.isJoinEquality) {
       let hit = Planner.Cost.hashProbe + one.rows * Planner.Cost.output
       node.cost -= (asked - kept.misses) * max(0, one.cost - hit)
     }

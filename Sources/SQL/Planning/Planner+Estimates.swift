@@ -5,6 +5,7 @@ internal import Values
 extension Planner {
   /// The fraction of a table's rows that satisfy all of `conditions`: tried on its sample as far as that goes.
   func fraction(_ conditions: [TypedExpression], of scan: TableScan) -> Double {
+    let conditions = withOwnSidesFirst(conditions, scan.columnSlots)
     guard !conditions.isEmpty, let sample = sample(of: scan), sample.count >= SampledTable.leastRows else {
       return selectivity(together: conditions)
     }
@@ -20,6 +21,19 @@ extension Planner {
     }
     return selectivity(together: rest)
       * SampledTable.fraction(hits.rowCount, of: sample.count, formula: selectivity(together: tried))
+  }
+
+  /// For estimates alone. What `shop.id = purchase.shop` leaves of the purchases depends on their values, not on the shops'.
+  private func withOwnSidesFirst(_ conditions: [TypedExpression], _ own: Range<FrameSlot>) -> [TypedExpression] {
+    func isOuter(_ part: TypedExpression) -> Bool { part.withoutRelabel.columnSlot.map(own.contains) == false }
+    func turned(_ part: TypedExpression) -> TypedExpression? {
+      guard case .call(let function, let sides) = part.node, sides.count == 2, isOuter(sides[0]),
+        part.anyComparison?.0 == .equal, slots(sides[1]).contains(where: own.contains)
+      else { return nil }
+      return TypedExpression(.call(function, [sides[1], sides[0]]), .bool)
+    }
+    guard conditions.contains(where: { $0.contains { turned($0) != nil } }) else { return conditions }
+    return conditions.map { $0.rewritten { turned($0) ?? $0 } }
   }
 
   /// Whether it is an equality of the first of several columns of the primary key.
@@ -88,7 +102,7 @@ extension Planner {
     if let (comparison, left, right) = condition.anyComparison {
       switch comparison {
       case .equal:
-        if let distinct = distinctValues(left) ?? distinctValues(right) { return 1 / max(distinct, 1) }
+        if let distinct = distinctValues(left) ?? distinctValues(right, beside: left) { return 1 / max(distinct, 1) }
         return 0.005
       case .notEqual: return 0.995
       default: return 0.33
@@ -113,6 +127,7 @@ extension Planner {
       let count = Double(elementCount(array) ?? 10)
       return min(1, count / max(distinctValues(subject) ?? 200, 1))
     case .quantified: return 0.05
+    case .isDistinct(let a, let b, true): return 1 / max([a, b].compactMap(distinctValues).max() ?? 200, 1)
     case .call(let function, let operands):
       if case .like? = function.intrinsic { return 0.05 }
       if TextBeginning(function) != nil { return 0.05 }
@@ -133,6 +148,11 @@ extension Planner {
     // Counting has a table looked at of which nothing is known. One that is partitioned has no rows to look at.
     if !table.isPartitioned { _ = rows(table) }
     return known(table)?.distinct(place)
+  }
+
+  /// Few values on one side of an equality do not make those of `lower(name)` few.
+  private func distinctValues(_ column: TypedExpression, beside other: TypedExpression) -> Double? {
+    distinctValues(column).map { other.contains(\.isColumn) && !other.withoutRelabel.isColumn ? max($0, 200) : $0 }
   }
 
   /// How many rows of its table have one value of a column; nil if the expression is none or nothing is known.

@@ -15,6 +15,7 @@ extension Planner {
     for condition in conditions {
       if let key = hashKey(condition, leftSlots, rightSlots) { keys.append(key) } else { others.append(condition) }
     }
+    keys += others.compactMap { keyWithNulls($0, leftSlots, rightSlots) }
     let residual = TypedExpression.conjunction(ordered(others))
     let used = needed.union(slots(others))
     let leftSaved = leftSlots.intersection(used).sorted()

@@ -77,6 +77,8 @@ extension Planner {
     case .members(let members): return members.parts.allSatisfy { isLookup($0.plan) }
     case .project(let input, _), .filter(let input, _), .gate(let input, _), .distinct(let input, _, _, _):
       return isLookup(input)
+    // The arms of an OR, which all have bounds.
+    case .append(let arms, []): return arms.contains { isLookup($0.plan) }
     case .append(let parts, _): return parts.allSatisfy { isLookup($0.plan) }
     default: return false
     }

@@ -1,4 +1,5 @@
 internal import Platform
+internal import Syntax
 internal import Values
 
 extension Planner {
@@ -23,4 +24,44 @@ extension Planner {
     default: return false
     }
   }
+
+  /// A hash join leaves out keys that are null. So where nulls are partners, the key is a hash, and the condition is tested, too.
+  func keyWithNulls(_ condition: TypedExpression, _ left: SlotSet, _ right: SlotSet) -> HashKey? {
+    guard var (a, b) = condition.equalOrBothNull, let order = ValueOrder(a.type.id), order == ValueOrder(b.type.id),
+      let numbers = ValueOrder(.int8)
+    else { return nil }
+    if slots(a).isSubset(of: right) { swap(&a, &b) }
+    guard slots(a).isSubset(of: left), slots(b).isSubset(of: right) else { return nil }
+    let hash = ScalarFunction("hash", [a.type.id], returns: .int8, strict: false) { (a, _) throws(SQLError) in
+      Value(Int64(bitPattern: a[0].isNull ? 1 : order.hash(a[0])))
+    }
+    return HashKey(
+      probe: TypedExpression(.call(hash, [a]), .int8), build: TypedExpression(.call(hash, [b]), .int8), order: numbers)
+  }
+}
+
+extension TypedExpression {
+  /// The columns of `a IS NOT DISTINCT FROM b`, or of `a = b OR a IS NULL AND b IS NULL`.
+  var equalOrBothNull: (TypedExpression, TypedExpression)? {
+    func slot(_ side: TypedExpression) -> FrameSlot? {
+      if side.type.id == .int8, case .cast(let inner, _) = side.node, inner.type.id == .int4 { return inner.columnSlot }
+      // A row IS NULL when its fields are.
+      return side.type.id == .record || side.type.id.isComposite ? nil : side.withoutRelabel.columnSlot
+    }
+    if case .isDistinct(let a, let b, true) = node { return slot(a) != nil && slot(b) != nil ? (a, b) : nil }
+    guard case .or(let arms) = node, arms.count == 2 else { return nil }
+    for (equality, nulls) in [(arms[0], arms[1]), (arms[1], arms[0])] {
+      guard let (comparison, a, b) = equality.comparison, comparison == .equal, let x = slot(a), let y = slot(b) else {
+        continue
+      }
+      let tested: [FrameSlot?] = nulls.conjuncts.map {
+        if case .isNull(let own, false) = $0.node { slot(own) } else { nil }
+      }
+      if tested.contains(x), tested.contains(y) { return (a, b) }
+    }
+    return nil
+  }
+
+  /// Whether a join by it is expected to be hashed.
+  var isJoinEquality: Bool { anyComparison?.0 == .equal || equalOrBothNull != nil }
 }

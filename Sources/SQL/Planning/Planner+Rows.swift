@@ -1,3 +1,4 @@
+internal import Platform
 internal import Syntax
 internal import Values
 
@@ -311,7 +312,7 @@ extension Planner {
   private func extrema(
     _ node: AggregateNode, _ inner: SlotSet, filters: [TypedExpression]
   ) -> PlanNode? {
-    guard node.keys.isEmpty, node.sets.count == 1, node.groupings.isEmpty, node.input.isOneTable,
+    guard node.keys.isEmpty, node.sets.count == 1, node.groupings.isEmpty, isOneTable(node.input),
       1...16 ~= node.aggregates.count, node.input.isRepeatable
     else { return nil }
     var result: PlanNode?
@@ -491,15 +492,15 @@ extension Planner {
     default: return false
     }
   }
-}
 
-extension LogicalPlan {
   /// Whether nothing but one table is read, or one after another.
-  fileprivate var isOneTable: Bool {
-    switch self {
+  private func isOneTable(_ rows: LogicalPlan) -> Bool {
+    switch rows {
     case .scan: true
-    case .filter(let input, _), .project(let input, _): input.isOneTable
-    case .setOperation(let union): union.kind == .union && union.all && union.left.isOneTable && union.right.isOneTable
+    case .filter(let input, _), .project(let input, _): isOneTable(input)
+    case .setOperation(let union):
+      union.kind == .union && union.all && isOneTable(union.left) && isOneTable(union.right)
+    case .common(let id, let slots, _): !StackGuard.isLow && inlined(id, slots).map(isOneTable) ?? false
     default: false
     }
   }

@@ -177,6 +177,24 @@ import Testing
     }
   }
 
+  @Test func eitherSideOfAnEqualityMayComeFirst() {
+    _ = session.lines("UPDATE item SET n = id / 2; CREATE INDEX ON item (n); CREATE INDEX ON item (abs(n)); ANALYZE")
+    for query in [
+      "* FROM owner o LEFT JOIN item ON #", "(SELECT sum(size) FROM item WHERE #) FROM owner o",
+      "* FROM owner o WHERE NOT EXISTS (SELECT FROM item WHERE # AND size > 0)",
+    ] {
+      for equality in ["n = o.id", "o.id = n", "abs(n) = o.id", "o.id = abs(n)"] {
+        let told = plan("SELECT " + query.replacing("#", with: equality))
+        #expect(!told.contains("Seq Scan on item"), "\(told)")
+      }
+    }
+  }
+
+  @Test func anExtremeIsFoundThroughWith() {
+    let query = "WITH w AS (TABLE item) SELECT max(id) FROM w"
+    #expect(session.lines(query).last == "2000" && plan(query).contains("Backward"))
+  }
+
   @Test func twoRowsHaveNoCommonOrder() {
     let query = "SELECT id FROM item, (SELECT id FROM owner LIMIT 2) p (v) WHERE id > v ORDER BY id LIMIT 3"
     #expect(session.lines(query).dropFirst() == ["2", "3", "3"])
