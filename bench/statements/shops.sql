@@ -105,3 +105,10 @@ SELECT count(*) FROM shop_owner o JOIN meter_reading r ON r.meter = o.shop OR (r
 
 -- 34 the same without an index
 SELECT count(*) FROM meter a JOIN meter b ON a.place IS NOT DISTINCT FROM b.place;
+
+-- 35 an outer join whose equality begins with its left side
+SELECT count(r.value) FROM shop_owner o LEFT JOIN meter_reading r ON o.shop = r.meter WHERE o.shop < 5;
+
+-- 36 a page of groups over tables of WITH
+WITH m AS (SELECT * FROM meter), r AS (SELECT * FROM meter_reading)
+SELECT m.id, sum(value) FROM m JOIN r ON r.meter = m.id GROUP BY 1 ORDER BY 1 LIMIT 10;

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Values
 
 // The tables of WITH.
@@ -15,6 +16,55 @@ extension Planner {
     }
     guard isPlain, !query.callsVolatile, table.references == 1 else { return nil }
     return .project(query.plan, zip(slots, query.columns).map { ($0, $1.expression) })
+  }
+
+  /// A join with the queries of such tables in their places, as if they were subqueries: their own joins are ordered with the
+  /// others, and their keys are known. What they only pass on is copied behind the join. Nil if that is nothing, or if a
+  /// subquery reads it before.
+  func withCommonTablesOpened(_ join: LogicalPlan, under filters: [TypedExpression]) -> LogicalPlan? {
+    guard !binder.commonTables.isEmpty else { return nil }
+    var copies: [FrameSlot: TypedExpression] = [:]
+    // A long chain of them would be a tree too deep. And a table's own joins may be there to keep a later one from failing.
+    var (isPossible, tablesLeft, joined) = (true, 24, SlotSet())
+    func canTell(_ condition: TypedExpression) -> Bool {
+      canReplace(copies, in: condition)
+        && !condition.conjuncts.contains { !slots($0).isDisjoint(with: joined) && slots($0).count > 1 && $0.mayFail }
+    }
+    func told(_ condition: TypedExpression) -> TypedExpression {
+      guard !copies.isEmpty else { return condition }
+      isPossible = isPossible && canTell(condition)
+      return substitute(condition, copies)
+    }
+    func opened(_ node: LogicalPlan) -> LogicalPlan {
+      isPossible = isPossible && tablesLeft >= 0 && !StackGuard.isLow && !mustStop()
+      guard isPossible else { return node }
+      switch node {
+      case .join(let kind, let left, let right, let condition):
+        return .join(kind, opened(left), opened(right), condition: condition.map(told))
+      case .filter(let input, let condition):
+        return .filter(opened(input), told(condition))
+      default: break
+      }
+      if !copies.isEmpty {
+        isPossible = binder.freeSlots(of: BoundQuery(plan: node, columns: [])).allSatisfy { copies[$0] == nil }
+      }
+      guard case .common(let id, let slots, _) = node, case .project(let body, let items)? = inlined(id, slots) else {
+        return node
+      }
+      tablesLeft -= 1
+      let own = body.slots
+      func isCopy(_ value: TypedExpression) -> Bool { value.columnSlot.map(own.contains) ?? false }
+      let computed = items.filter { !isCopy($0.expression) }
+      let rows = computed.isEmpty ? opened(body) : .project(body, computed)
+      for (slot, column) in items where isCopy(column) { copies[slot] = substitute(column, copies) }
+      rows.forEachNode {
+        if $0.inputs.count > 1 || $0.expressions.contains(where: \.hasSubplan) { joined.formUnion(slots) }
+      }
+      return rows
+    }
+    let rows = opened(join)
+    guard isPossible, !copies.isEmpty, filters.allSatisfy(canTell) else { return nil }
+    return .project(rows, join.slots.compactMap { slot in copies[slot].map { (slot, $0) } })
   }
 
   /// How many rows one has that is kept.

@@ -8,6 +8,9 @@ extension Planner {
     _ node: LogicalPlan, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey] = [],
     limit: Double? = nil
   ) -> PlanNode {
+    if let opened = withCommonTablesOpened(node, under: filters) {
+      return plan(opened, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    }
     let node = narrowed(node, filters)
     if case .join(.full, let left, let right, let condition) = node {
       return full(left, right, condition, needed: needed, filters: filters, wanted: wanted, limit: limit)
@@ -50,7 +53,7 @@ extension Planner {
   ) -> [JoinLeaf] {
     var leaves: [JoinLeaf] = []
     conditions = filters
-    flatten(node, &leaves, &conditions, isDeep: isDeep)
+    flatten(node, &leaves, &conditions, [], isDeep: isDeep)
     for index in leaves.indices { leaves[index].slots = leaves[index].plan.slots }
     let all = leaves.reduce(into: SlotSet()) { $0.formUnion($1.slots) }
     for index in leaves.indices {
@@ -77,31 +80,31 @@ extension Planner {
 
   /// Collects the relations below `node`, and what must hold between them. Conditions are known before the relations below
   /// them: they tell which outer joins are inner ones.
+  ///
+  /// - Parameter implied: what semi joins compare holds of all their rows, though it is tested nowhere else.
   private func flatten(
-    _ node: LogicalPlan, _ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression], isDeep: Bool
+    _ node: LogicalPlan, _ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression],
+    _ implied: [TypedExpression], isDeep: Bool
   ) {
-    switch narrowed(node, conditions) {
+    switch narrowed(node, conditions + implied) {
     case .join(.right, let left, let right, let condition):
-      flatten(.join(.left, right, left, condition: condition), &leaves, &conditions, isDeep: isDeep)
+      flatten(.join(.left, right, left, condition: condition), &leaves, &conditions, implied, isDeep: isDeep)
     // EXISTS and IN become joins in ON as they do in WHERE.
     case .join(.inner, let left, let right, let condition?) where condition.hasSubplan && !condition.callsVolatile:
-      flatten(.filter(.join(.inner, left, right, condition: nil), condition), &leaves, &conditions, isDeep: isDeep)
+      flatten(
+        .filter(.join(.inner, left, right, condition: nil), condition), &leaves, &conditions, implied, isDeep: isDeep)
     case .join(let kind, let left, let right, let condition) where kind != .full:
       var parts = condition.map { self.parts(of: $0) } ?? []
       let right = kind == .inner || kind == .left ? unbound(right, from: left, &parts) : right
       let rightSlots = right.slots
-      if kind == .inner || kind == .left && conditions.contains(where: { $0.rejectsNulls(rightSlots) }) {
-        conditions += parts
-        flattenSide(left, &leaves, &conditions, isDeep)
-        flattenSide(right, &leaves, &conditions, isDeep)
+      if kind == .inner || kind == .left && (conditions + implied).contains(where: { $0.rejectsNulls(rightSlots) }) {
+        conditions.add(inner: parts)
+        flattenSide(left, &leaves, &conditions, implied, isDeep)
+        flattenSide(right, &leaves, &conditions, implied, isDeep)
       } else {
         let anchor = leaves.count
         conditions += takeOuterParts(&parts, of: kind, rightSlots)
-        // What a semi join compares holds of all its rows, though it is tested nowhere else.
-        let implied = conditions.count..<conditions.count + (kind == .semi ? parts.count : 0)
-        conditions += parts.prefix(implied.count)
-        flattenSide(left, &leaves, &conditions, isDeep)
-        conditions.removeSubrange(implied)
+        flattenSide(left, &leaves, &conditions, implied + parts.prefix(kind == .semi ? parts.count : 0), isDeep)
         // As a filter of the right side, an EXISTS or IN can become a join there.
         let (own, on) = split(
           parts, acrossRows: { $0.isSubquery && !slots($0).isEmpty && slots($0).isSubset(of: rightSlots) })
@@ -110,8 +113,8 @@ extension Planner {
       }
     case .filter(let input, let condition) where !condition.callsVolatile:
       let (tree, plain) = withoutExistence(input, condition)
-      conditions += plain
-      flatten(tree, &leaves, &conditions, isDeep: isDeep)
+      conditions.add(inner: plain)
+      flatten(tree, &leaves, &conditions, implied, isDeep: isDeep)
     default: leaves.append(JoinLeaf(plan: node))
     }
   }
@@ -146,18 +149,19 @@ extension Planner {
 
   /// A full join of which `conditions` drop the rows that one side, or each, has alone: it is a join of another kind, which can
   /// be reordered.
-  private func narrowed(_ node: LogicalPlan, _ conditions: [TypedExpression]) -> LogicalPlan {
+  private func narrowed(_ node: LogicalPlan, _ conditions: @autoclosure () -> [TypedExpression]) -> LogicalPlan {
     guard case .join(.full, let left, let right, let condition) = node else { return node }
-    return .join(JoinKind.full.narrowed(by: conditions, left, right), left, right, condition: condition)
+    return .join(JoinKind.full.narrowed(by: conditions(), left, right), left, right, condition: condition)
   }
 
   /// A side with more relations than an order can be found for is planned by itself.
   private func flattenSide(
-    _ node: LogicalPlan, _ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression], _ isDeep: Bool
+    _ node: LogicalPlan, _ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression],
+    _ implied: [TypedExpression], _ isDeep: Bool
   ) {
     let most = JoinOrder.mostRelations / 2
     if isDeep, leaves.count + width(node, most) <= most {
-      flatten(node, &leaves, &conditions, isDeep: true)
+      flatten(node, &leaves, &conditions, implied, isDeep: true)
     } else {
       leaves.append(JoinLeaf(plan: node))
     }
@@ -246,5 +250,21 @@ extension Planner {
       parts.append(part)
     }
     return TypedExpression(.or(parts), .bool)
+  }
+}
+
+extension [TypedExpression] {
+  /// The conditions of a view or an ON may keep those around from failing: `WHERE code::int > 0` over a view of what are numbers.
+  fileprivate mutating func add(inner parts: [TypedExpression]) {
+    insert(
+      contentsOf: parts, at: firstIndex { $0.contains { !$0.isLeakproofStep && !$0.isMatchOfGivenPattern } } ?? count)
+  }
+}
+
+extension TypedExpression {
+  /// It fails for its pattern, if at all, and is the usual guard.
+  fileprivate var isMatchOfGivenPattern: Bool {
+    guard case .call(let function, let sides) = node, sides.count == 2, function.routine == 0 else { return false }
+    return function.symbol?.contains("~") == true && !sides[1].contains(\.isColumn)
   }
 }

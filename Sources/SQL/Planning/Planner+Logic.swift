@@ -48,6 +48,8 @@ extension Planner {
     case .and(let parts): return parts.flatMap(asCondition)
     case .isTruth(let inner, .isTrue, false): return asCondition(inner)
     case .isTruth(let inner, .isFalse, false): return asCondition(opposite(inner))
+    case .inList(let subject, let list, let equality, false) where list.count == 1 && list[0].withoutRelabel.isColumn:
+      return [TypedExpression(.call(equality, [subject, list[0]]), .bool, at: expression.position)]
     // What object mappers write for an empty list.
     case .inList(_, let list, let function, let negated) where function.isStrict && !expression.callsVolatile:
       let nulls = list.count { $0.constantValue == .null }

@@ -88,6 +88,9 @@ import Testing
 
   @Test func whatGuardsAConditionStaysBeforeIt() {
     for (rows, count) in [
+      ("(SELECT * FROM owner WHERE kind ~ '^7') o, item WHERE n = o.id AND kind::int > 0", 200),
+      ("owner o JOIN item ON n = o.id AND kind ~ '^7' WHERE kind::int > 0", 200),
+      ("owner o JOIN item ON n = o.id AND kind::int > 0 WHERE kind ~ '^7'", 200),
       ("owner, (SELECT 3 v) p WHERE kind::int > v AND kind < 'k'", 1),
       (
         "(SELECT current_user::text v) p CROSS JOIN owner o LEFT JOIN item i ON n = o.id AND v < 'A' AND i.id > v::int",
