@@ -24,11 +24,13 @@ extension Planner {
   func withCommonTablesOpened(_ join: LogicalPlan, under filters: [TypedExpression]) -> LogicalPlan? {
     guard !binder.commonTables.isEmpty else { return nil }
     var copies: [FrameSlot: TypedExpression] = [:]
-    // A long chain of them would be a tree too deep. And a table's own joins may be there to keep a later one from failing.
-    var (isPossible, tablesLeft, joined) = (true, 24, SlotSet())
+    // A long chain of them would be a tree too deep. And a table's own joins and conditions may be there to keep later ones from failing.
+    var (isPossible, tablesLeft, joined, tested) = (true, 24, SlotSet(), SlotSet())
     func canTell(_ condition: TypedExpression) -> Bool {
       canReplace(copies, in: condition)
-        && !condition.conjuncts.contains { !slots($0).isDisjoint(with: joined) && slots($0).count > 1 && $0.mayFail }
+        && !condition.conjuncts.contains {
+          $0.mayNeedGuard && !slots($0).isDisjoint(with: slots($0).count > 1 ? joined.union(tested) : tested)
+        }
     }
     func told(_ condition: TypedExpression) -> TypedExpression {
       guard !copies.isEmpty else { return condition }
@@ -59,6 +61,7 @@ extension Planner {
       for (slot, column) in items where isCopy(column) { copies[slot] = substitute(column, copies) }
       rows.forEachNode {
         if $0.inputs.count > 1 || $0.expressions.contains(where: \.hasSubplan) { joined.formUnion(slots) }
+        if computed.isEmpty, $0.expressions.contains(where: \.mayNeedGuard) { tested.formUnion(slots) }
       }
       return rows
     }

@@ -18,7 +18,8 @@ extension Planner {
       let own = own()
       return !own.isEmpty && slots(part).isDisjoint(with: own)
     }
-    let steady = conditions.filter(isOnce)
+    // Behind what is false nothing is computed.
+    let steady = conditions.prefix { !$0.isNeverTrue }.filter(isOnce)
     let others = steady.isEmpty ? conditions : conditions.filter { !isOnce($0) }
     var node = rows(others)
     if !isComputedOnce, !others.isEmpty, node.cost > 0 {

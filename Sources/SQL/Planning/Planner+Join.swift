@@ -252,19 +252,3 @@ extension Planner {
     return TypedExpression(.or(parts), .bool)
   }
 }
-
-extension [TypedExpression] {
-  /// The conditions of a view or an ON may keep those around from failing: `WHERE code::int > 0` over a view of what are numbers.
-  fileprivate mutating func add(inner parts: [TypedExpression]) {
-    insert(
-      contentsOf: parts, at: firstIndex { $0.contains { !$0.isLeakproofStep && !$0.isMatchOfGivenPattern } } ?? count)
-  }
-}
-
-extension TypedExpression {
-  /// It fails for its pattern, if at all, and is the usual guard.
-  fileprivate var isMatchOfGivenPattern: Bool {
-    guard case .call(let function, let sides) = node, sides.count == 2, function.routine == 0 else { return false }
-    return function.symbol?.contains("~") == true && !sides[1].contains(\.isColumn)
-  }
-}

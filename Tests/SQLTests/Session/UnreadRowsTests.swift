@@ -91,6 +91,14 @@ import Testing
       ("(SELECT * FROM owner WHERE kind ~ '^7') o, item WHERE n = o.id AND kind::int > 0", 200),
       ("owner o JOIN item ON n = o.id AND kind ~ '^7' WHERE kind::int > 0", 200),
       ("owner o JOIN item ON n = o.id AND kind::int > 0 WHERE kind ~ '^7'", 200),
+      ("owner o JOIN item ON n = o.id AND kind::int > 0 WHERE length(kind) = 1", 200),
+      ("owner o JOIN item ON n = o.id AND kind::int > 0 WHERE o.id % 7 = 2", 200),
+      ("owner o JOIN item ON n = o.id AND length(kind) = 1 WHERE kind::int > 0", 200),
+      (
+        "(WITH o AS (SELECT * FROM owner WHERE length(trim(lower(kind))) = 1) SELECT FROM o, item WHERE n = o.id AND kind::int > 0) x",
+        200
+      ),
+      ("owner JOIN (VALUES (0)) p (v) ON v <> 0 AND 1 / v > 0", 0), ("owner JOIN item ON false AND 1 / 0 > 0", 0),
       ("owner, (SELECT 3 v) p WHERE kind::int > v AND kind < 'k'", 1),
       (
         "(SELECT current_user::text v) p CROSS JOIN owner o LEFT JOIN item i ON n = o.id AND v < 'A' AND i.id > v::int",
