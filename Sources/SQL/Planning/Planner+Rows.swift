@@ -270,7 +270,7 @@ extension Planner {
     guard isUnsure, inOrder.cost > plain.cost + plain.rows * Cost.hashBuild else { return inOrder }
     // If groups come late, a second plan hashes them.
     guard !above.isEmpty, mayHope, isQuery, !isSerializable, isPure(input, above),
-      2 * inOrder.cost(ofFraction: read) < plain.cost
+      inOrder.cost(ofFraction: read) < plain.cost
     else {
       return plain
     }
