@@ -100,7 +100,7 @@ extension Binder {
 }
 
 extension TypedExpression {
-  fileprivate func hasMoreParts(than most: Int) -> Bool {
+  func hasMoreParts(than most: Int) -> Bool {
     var count = 0
     return contains { _ in
       count += 1

@@ -38,7 +38,7 @@ extension Planner {
     guard case .subplan(let id, _, _) = key.node, case .oneRow = binder.subqueries[id].query.plan else {
       return key.constantValue != nil
     }
-    return slots(key).isEmpty && isPure(key)
+    return key.children.isEmpty && binder.subqueries[id].query.columns.allSatisfy { $0.expression.constantValue != nil }
   }
 
   /// Sorts what `child` gives. Where that is in the order of the first keys, only rows that are equal in those are sorted

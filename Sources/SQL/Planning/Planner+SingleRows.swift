@@ -5,6 +5,9 @@ internal import Values
 // Conditions get the values themselves, which decide ORs, and choose indexes and partitions.
 
 extension Planner {
+  /// In a chain of such rows each value holds the one before, and would outgrow the stack.
+  private static let mostValueParts = 64
+
   func useNamedValues(_ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression], needed: SlotSet) {
     for index in leaves.indices.reversed() where leaves[index].kind == .inner && !leaves[index].isLateral {
       guard let values = namedValues(of: leaves[index].plan) else { continue }
@@ -52,7 +55,8 @@ extension Planner {
     else { return nil }
     for (slot, written) in items {
       guard isMovable(written), written.type.id == binder.slotTypes[slot].id, canReplace(values, in: written),
-        case let value = folded(substitute(written, values)), isCheap(value)
+        case let value = folded(substitute(written, values)), !value.hasMoreParts(than: Self.mostValueParts),
+        isCheap(value)
       else { return nil }
       values[slot] = value
     }

@@ -206,6 +206,25 @@ import Testing
     #expect(session.lines(query).last == "2000" && plan(query).contains("Backward"))
   }
 
+  @Test func aChainOfNamedValuesDoesNotOutgrowTheStack() {
+    let sum = String(repeating: " + 1", count: 80)
+    let chain = (1...100).map { "c\($0) AS (SELECT v\(sum) v FROM c\($0 - 1))" }.joined(separator: ", ")
+    let said = session.lines(
+      "WITH c0 AS (SELECT length(current_user) v), \(chain) SELECT count(*) FROM owner, c100 WHERE id < v")
+    // How deep a statement may be depends on the thread and the build.
+    #expect(said.last == "6" || said.joined().contains("stack depth"), "\(said)")
+  }
+
+  @Test func aLongValueIsNotPutIntoConditions() {
+    let query =
+      "SELECT count(*) FROM owner, (SELECT length(concat(current_user\(String(repeating: ", 1", count: 70)))) v) p WHERE id + 0 < v"
+    #expect(session.lines(query).last == "6" && plan(query).contains("< v"), "\(plan(query))")
+  }
+
+  @Test func aKeyThatFailsIsComputed() {
+    #expect(session.lines("SELECT id FROM owner ORDER BY (SELECT 1 / 0)").joined().contains("division by zero"))
+  }
+
   @Test func twoRowsHaveNoCommonOrder() {
     let query = "SELECT id FROM item, (SELECT id FROM owner LIMIT 2) p (v) WHERE id > v ORDER BY id LIMIT 3"
     #expect(session.lines(query).dropFirst() == ["2", "3", "3"])
