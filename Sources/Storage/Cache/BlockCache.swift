@@ -54,12 +54,15 @@ struct BlockIndex {
   func prefetchBucket(_ table: UInt64, _ offset: UInt64) { unsafe synod_prefetch(bucket(table, offset)) }
 
   /// Asks for the memory that `find` and a search of the block's arrays mostly read.
-  @inline(__always)
-  func prefetchBlock(_ table: UInt64, _ offset: UInt64) {
+  ///
+  /// - Returns: where that is. It may be another block's, or nobody's.
+  @inline(__always) @discardableResult
+  func prefetchBlock(_ table: UInt64, _ offset: UInt64) -> UnsafeRawPointer? {
     guard let first = unsafe UnsafeRawPointer(bitPattern: bucket(table, offset).pointee.load(ordering: .relaxed)) else {
-      return
+      return nil
     }
     for line in 0..<4 { unsafe synod_prefetch(first + line &* 64) }
+    return unsafe first
   }
 
   /// The block, not pinned: valid until the section of `epochs` in which the caller stands ends.

@@ -1,3 +1,4 @@
+internal import Encoding
 internal import Glibc
 
 // Many visible entries at once: what a cursor gives to a reader that goes on and on. Moving to the next entry, asked for
@@ -125,6 +126,40 @@ internal import Glibc
     unsafe count &+= 1
   }
 
+  /// Adds rows in a loop, until `finish`. The batch's own fields would be loaded anew behind each row that is stored. Calls
+  /// name the batch again: a reference in here would be counted for each row.
+  @unsafe struct Filler {
+    private let values: UnsafeMutablePointer<UnsafeRawBufferPointer>
+    /// Nil where keys are not kept.
+    private let keyPlaces: UnsafeMutablePointer<(start: Int, count: Int)>?
+    private let limit: Int
+    private var count: Int
+    private var keysEnd: Int
+
+    @inline(__always)
+    init(_ batch: RowBatch) {
+      unsafe (values, keyPlaces) = unsafe (batch.values, batch.keepsKeys ? batch.keyPlaces : nil)
+      unsafe (limit, count, keysEnd) = unsafe (batch.isFull ? 0 : batch.limit, batch.count, batch.keysEnd)
+    }
+
+    @inline(__always) var isFull: Bool { unsafe count >= limit }
+
+    /// There is room.
+    @inline(__always)
+    mutating func add(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, to batch: RowBatch) {
+      unsafe values[count] = unsafe value
+      if let keyPlaces = unsafe keyPlaces {
+        unsafe batch.put(key, at: keysEnd)
+        unsafe keyPlaces[count] = (keysEnd, key.count)
+        unsafe keysEnd &+= key.count
+      }
+      unsafe count &+= 1
+    }
+
+    @inline(__always)
+    func finish(_ batch: RowBatch) { unsafe (batch.count, batch.keysEnd) = unsafe (count, keysEnd) }
+  }
+
   /// Adds a row whose value is lent for this call alone; there is room for one.
   func addCopy(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
     guard let source = value.baseAddress, value.count > 0 else { return unsafe add(key, value) }
@@ -153,12 +188,16 @@ internal import Glibc
 
   @inline(__always)
   private func addKey(_ key: UnsafeRawBufferPointer) {
-    let start = unsafe keysEnd
-    let end = start &+ key.count
-    if unsafe end > keyCapacity { growKeys(to: end, keeping: start) }
-    if let source = key.baseAddress { unsafe memcpy(keys + start, source, key.count) }
-    unsafe keyPlaces[count] = (start, key.count)
-    unsafe keysEnd = end
+    unsafe put(key, at: keysEnd)
+    unsafe keyPlaces[count] = (keysEnd, key.count)
+    unsafe keysEnd &+= key.count
+  }
+
+  @inline(__always)
+  private func put(_ key: UnsafeRawBufferPointer, at start: Int) {
+    if unsafe start &+ key.count > keyCapacity { growKeys(to: start &+ key.count, keeping: start) }
+    var output = unsafe RawWriter(keys + start)
+    unsafe output.append(few: key)
   }
 
   @inline(never)

@@ -186,10 +186,12 @@ package final class MemtableCursor: InternalCursor {
     let end = unsafe end(before: limit)
     var place = unsafe index
     var record = unsafe current
+    var rows = unsafe RowBatch.Filler(batch)
+    defer { unsafe rows.finish(batch) }
     while true {
       let shown = unsafe record.newest(atMost: snapshot, tree.base)
-      if let shown = unsafe shown, unsafe shown.kind == .put { unsafe batch.add(shown.key, shown.value) }
-      guard place &+ 1 < end, !batch.isFull else {
+      if let shown = unsafe shown, unsafe shown.kind == .put { unsafe rows.add(shown.key, shown.value, to: batch) }
+      guard place &+ 1 < end, unsafe !rows.isFull else {
         unsafe index = place
         unsafe current = unsafe shown ?? record.oldest(tree.base)
         return unsafe shown != nil

@@ -37,7 +37,7 @@ package final class Table: @unchecked Sendable {
   let file: any DiskFile
   let fileSizeBytes: UInt64
   let cache: BlockCache
-  private let index: BlockIndex
+  let index: BlockIndex
   private let gate: ReadGate
   private let disk: any Disk
   private let rootBlock: UnsafeMutablePointer<CachedBlock>

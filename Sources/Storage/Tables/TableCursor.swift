@@ -44,6 +44,9 @@ package final class TableCursor: @unsafe InternalCursor {
   @exclusivity(unchecked) private var keyCount = 0
   @exclusivity(unchecked) package private(set) var isValid = false
   @exclusivity(unchecked) private var batch: RowBatch?
+  /// About where the entries of the next data block lie, if the cursor goes from block to block. Nothing keeps that memory: it is
+  /// only asked for ahead of time.
+  @exclusivity(unchecked) private var following: UnsafeRawPointer?
 
   package init(
     _ table: Table, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
@@ -157,22 +160,27 @@ package final class TableCursor: @unsafe InternalCursor {
 
   @inline(__always)
   private func take(_ found: BlockEntry, at offset: Int) throws(StorageError) {
-    let count = found.shared &+ found.unshared
     guard found.next >= 0, unsafe found.shared <= keyCount else { throw dataDamage }
-    if unsafe count > keyCapacity { growKey(to: count, keeping: found.shared) }
-    let source = unsafe data.base + found.keyOffset
-    let target = unsafe keyBytes + found.shared
-    if found.unshared <= 16, unsafe found.keyOffset &+ 16 <= data.entriesEnd, unsafe found.shared &+ 16 <= keyCapacity {
-      // Two words instead of a call; the bytes beyond the key are overwritten by the next one.
-      unsafe target.storeBytes(of: source.loadUnaligned(as: UInt64.self), as: UInt64.self)
-      unsafe (target + 8).storeBytes(of: (source + 8).loadUnaligned(as: UInt64.self), as: UInt64.self)
-    } else {
-      unsafe target.copyMemory(from: source, byteCount: found.unshared)
-    }
-    unsafe keyCount = count
+    unsafe keyCount = takeKey(of: found, in: data)
     unsafe entry = found
     unsafe entryOffset = offset
     unsafe isValid = true
+  }
+
+  /// Puts an entry's part of its key behind what it shares with the one before. Returns the key's length.
+  @inline(__always)
+  private func takeKey(of found: BlockEntry, in data: BlockView) -> Int {
+    let count = found.shared &+ found.unshared
+    if unsafe count &+ 16 > keyCapacity { growKey(to: count, keeping: found.shared) }
+    let (source, target) = unsafe (data.base + found.keyOffset, keyBytes + found.shared)
+    if found.unshared <= 16, unsafe found.keyOffset &+ 16 <= data.entriesEnd {
+      // The same move for every length; the bytes beyond the key are overwritten by the next one.
+      unsafe target.storeBytes(of: source.loadUnaligned(as: SIMD2<UInt64>.self), as: SIMD2<UInt64>.self)
+    } else {
+      var output = unsafe RawWriter(target)
+      unsafe output.append(few: UnsafeRawBufferPointer(start: source, count: found.unshared))
+    }
+    return count
   }
 
   @inline(never)
@@ -221,48 +229,36 @@ package final class TableCursor: @unsafe InternalCursor {
       end = unsafe data.firstOffset(notBefore: limit)
       guard end >= 0 else { throw dataDamage }
     }
-    var current = unsafe entry
-    var offset = unsafe entryOffset
-    var count = unsafe keyCount
-    var isDecided = false
-    var hidden = 0
+    var (current, offset, count) = unsafe (entry, entryOffset, keyCount)
+    var (isDecided, hidden) = (false, 0)
+    var rows = unsafe RowBatch.Filler(batch)
+    defer { unsafe rows.finish(batch) }
+    let following = unsafe following ?? data.base
     while true {
       if !isDecided && current.version <= snapshot.rawValue {
-        isDecided = true
-        hidden = 0
+        (isDecided, hidden) = (true, 0)
         if !current.isDelete {
-          unsafe batch.add(
+          unsafe rows.add(
             UnsafeRawBufferPointer(start: keyBytes, count: count),
-            UnsafeRawBufferPointer(start: data.base + current.valueOffset, count: current.valueLength))
+            UnsafeRawBufferPointer(start: data.base + current.valueOffset, count: current.valueLength), to: batch)
         }
       } else {
         hidden &+= 1
       }
-      guard current.next < end, hidden < collectPatience, !batch.isFull else { break }
+      // Bit by bit: asked for at once, a block's lines are more than the processor can wait for while it works.
+      unsafe prefetch(address: following + offset)
+      unsafe prefetch(address: following + (offset &+ 64))
+      guard current.next < end, hidden < collectPatience, unsafe !rows.isFull else { break }
       let found = unsafe data.entry(at: current.next)
       guard found.next >= 0, found.shared <= count else { throw dataDamage }
-      let length = found.shared &+ found.unshared
-      let source = unsafe data.base + found.keyOffset
-      if unsafe !repeatsKey(found, at: source, count: count) {
+      // A key's versions fall.
+      if unsafe found.version >= current.version || !repeatsKey(found, at: data.base + found.keyOffset, count: count) {
         isDecided = false
-        if unsafe length > keyCapacity { growKey(to: length, keeping: found.shared) }
-        let target = unsafe keyBytes + found.shared
-        if found.unshared <= 16, unsafe found.keyOffset &+ 16 <= data.entriesEnd,
-          unsafe found.shared &+ 16 <= keyCapacity
-        {
-          unsafe target.storeBytes(of: source.loadUnaligned(as: UInt64.self), as: UInt64.self)
-          unsafe (target + 8).storeBytes(of: (source + 8).loadUnaligned(as: UInt64.self), as: UInt64.self)
-        } else {
-          unsafe target.copyMemory(from: source, byteCount: found.unshared)
-        }
-        count = length
+        count = unsafe takeKey(of: found, in: data)
       }
-      offset = current.next
-      current = found
+      (offset, current) = (current.next, found)
     }
-    unsafe entry = current
-    unsafe entryOffset = offset
-    unsafe keyCount = count
+    unsafe (entry, entryOffset, keyCount) = (current, offset, count)
     return isDecided
   }
 
@@ -390,9 +386,25 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe data = try view(dataPin, child.handle, .data)
     unsafe dataOffset = child.handle.offset
     unsafe passedSizeBytes = isNext ? passedSizeBytes &+ data.entriesEnd : 0
-    if isNext { unsafe data.prefetch(from: 0, to: 4 << 10) }
+    unsafe following = nil
+    if isNext {
+      unsafe data.prefetch(from: 0, to: 4 << 10)
+      if cacheUse != .bypass, unsafe readInARow == 0 { lookAhead() }
+    }
     guard unsafe data.restartCount > 0 else { throw dataDamage }
     return true
+  }
+
+  /// Asks for the cache's memory that the next two data blocks will take to find.
+  private func lookAhead() {
+    func offset(_ place: Int) -> UInt64? {
+      guard unsafe place < leaf.restartCount else { return nil }
+      return unsafe (try? table.child(leaf, leaf.entry(at: leaf.restartOffset(place)), ofRoot: false))?.handle.offset
+    }
+    if let later = unsafe offset(leafIndex + 2) { unsafe table.index.prefetchBucket(table.number, later) }
+    guard let next = unsafe offset(leafIndex + 1), let block = unsafe table.index.prefetchBlock(table.number, next)
+    else { return }
+    unsafe following = unsafe block + (CachedBlock.headerSizeBytes + BlockView.fixedSizeBytes + 12 * data.restartCount)
   }
 
   /// The data block: from the cache, from what was read ahead, or read by itself.
