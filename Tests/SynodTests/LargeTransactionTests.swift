@@ -135,6 +135,19 @@ import Testing
     #expect(try session.query("SELECT count(*) FROM t WHERE rpad(u, 10000, 'k') > '0'")[0][0] == 3000)
   }
 
+  /// Runs are written on another thread, which the statement must not leave behind.
+  @Test func aBuildThatFailsLeavesNoFile() throws {
+    let disk = SimulatedDisk(seed: 1)
+    let session = try Self.open(disk, stagingSizeBytes: 40_000).makeSession()
+    _ = try session.execute("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 3000)")
+    for last in stride(from: 400, to: 3000, by: 130) {
+      let error = #expect(throws: DatabaseError.self) {
+        _ = try session.execute("CREATE INDEX ON t ((id * 7919 % 3001 + 1 / (id - \(last))))")
+      }
+      #expect(try error?.sqlState == "22012" && !disk.list("/db").contains { $0.hasSuffix(".tmp") })
+    }
+  }
+
   /// Entries are sorted by their columns alone, and merged by all their bytes.
   @Test(arguments: [3000, 40_000, 1 << 25]) func aSortedIndexFindsWhatAScanDoes(stagingSizeBytes: Int) throws {
     let session = try Self.open(stagingSizeBytes: stagingSizeBytes).makeSession()

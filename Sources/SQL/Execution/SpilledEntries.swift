@@ -5,32 +5,56 @@ internal import Values
 
 /// Sorted runs of the entries of one index or table, in a temporary file as they are packed in memory, and their merge.
 final class SpilledEntries {
-  private let file: TemporaryFile
+  /// `@unchecked Sendable`: while there is a job, the chunk and the file's end are its own.
+  private final class RunWriter: @unchecked Sendable {
+    let file: TemporaryFile
+    var chunk = EntryChunk()
+
+    init(_ file: TemporaryFile) { self.file = file }
+
+    func write() throws(SQLError) {
+      try chunk.forEachPiece { [file] (piece) throws(SQLError) in try file.append(piece) }
+      chunk.removeAll()
+    }
+  }
+
+  private let writer: RunWriter
+  /// Writes the last run.
+  private var job: SideJob?
   private var runs: [(place: Range<UInt64>, windowSizeBytes: Int)] = []
   /// The memory that the merge takes.
   private(set) var mergeSizeBytes = 0
 
-  init(_ file: TemporaryFile) { self.file = file }
+  init(_ file: TemporaryFile) { writer = RunWriter(file) }
 
   var isEmpty: Bool { runs.isEmpty }
+  /// With the run that is being written.
+  private var sizeBytes: UInt64 { runs.last?.place.upperBound ?? 0 }
 
   /// The file stays until all that it has is in the store, so the disk must have room for that, too.
   func hasRoom(for count: Int, spareSizeBytes: UInt64) -> Bool {
-    file.hasRoom(for: count) && file.sizeBytes + 2 * UInt64(count) <= spareSizeBytes
+    // The disk may not know of the last run yet.
+    let needed = sizeBytes + UInt64(2 * count + (runs.last?.place.count ?? 0))
+    return sizeBytes + UInt64(count) <= writer.file.limitBytes && needed <= spareSizeBytes
   }
 
-  /// Adds entries to the run that is being written.
-  func append(_ entries: Bytes) throws(SQLError) { try file.append(entries) }
-
-  /// - Parameter windowSizeBytes: how much of it is read at once: no less than its longest entry.
-  func endRun(windowSizeBytes: Int) {
-    runs.append(((runs.last?.place.upperBound ?? 0)..<file.sizeBytes, windowSizeBytes))
+  /// Has the entries sorted and written while the caller goes on. It gets an empty chunk for them.
+  ///
+  /// - Parameter windowSizeBytes: how much of the run is read at once: no less than its longest entry.
+  func addRun(taking chunk: inout EntryChunk, windowSizeBytes: Int) throws(SQLError) {
+    try job.take()?.wait()
+    runs.append((sizeBytes..<sizeBytes + UInt64(chunk.packedSizeBytes), windowSizeBytes))
     mergeSizeBytes += windowSizeBytes
+    swap(&chunk, &writer.chunk)
+    job = SideJob("sort") { [writer] () throws(SQLError) in try writer.write() }
   }
 
   /// Shows all entries in the order of their keys, each valid during the call.
   @inline(__always)
   func merge(_ body: (PackedPut) throws(SQLError) -> Void) throws(SQLError) {
+    try job.take()?.wait()
+    writer.chunk = EntryChunk()
+    let file = writer.file
     let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: mergeSizeBytes, alignment: 8)
     let readers = UnsafeMutablePointer<Reader>.allocate(capacity: runs.count)
     defer {

@@ -10,7 +10,7 @@ final class TemporaryFile {
   let file: any DiskFile
   private let disk: any Disk
   private(set) var sizeBytes: UInt64 = 0
-  private let limitBytes: UInt64
+  let limitBytes: UInt64
 
   init(disk: any Disk, path: String, limitBytes: UInt64) throws(SQLError) {
     self.disk = disk
@@ -33,8 +33,6 @@ final class TemporaryFile {
 
   static func damaged() -> SQLError { SQLError(.ioError, "a temporary file ends early") }
 
-  func hasRoom(for count: Int) -> Bool { sizeBytes + UInt64(count) <= limitBytes }
-
   func append(_ bytes: [UInt8]) throws(SQLError) {
     try Bytes.with(bytes) { (bytes) throws(SQLError) in try append(bytes) }
   }
@@ -43,7 +41,7 @@ final class TemporaryFile {
     // Rows that share long values in memory may take far more than work_mem here.
     var meter = StopMeter(watchesMemory: false)
     try meter.spend(bytes.count)
-    guard hasRoom(for: bytes.count) else {
+    guard sizeBytes + UInt64(bytes.count) <= limitBytes else {
       throw SQLError(.configurationLimit, "temporary file size exceeds temp_file_limit")
     }
     do throws(DiskError) { unsafe try file.write(bytes.buffer, at: sizeBytes) } catch {
