@@ -3,27 +3,27 @@ internal import Values
 /// Plans the joins of one cluster: `JoinOrder` says what is joined with what, this how: by index lookups for each row of the
 /// other side, by a hash table, by merging, or every row with every other where nothing better connects them.
 final class JoinPlanner {
-  private struct Part {
+  struct Part {
     var node: PlanNode
     var set: RelationSet
     var slots: SlotSet
     /// The relation, if it is a single one.
     var leaf: Int? { self.set.nonzeroBitCount == 1 ? self.set.trailingZeroBitCount : nil }
   }
-  private struct LookupKey: Hashable {
+  struct LookupKey: Hashable {
     var relation: Int
     /// Which of the conditions that connect the relation can be used.
     var conditions: UInt64
   }
 
-  private let planner: Planner
-  private let cluster: JoinCluster
+  let planner: Planner
+  let cluster: JoinCluster
   /// See `Planner.useKnownValues`.
   private let valuesLeft: [FrameSlot: Double]
-  private var bases: [PlanNode] = []
-  private var order = JoinOrder()
+  var bases: [PlanNode] = []
+  var order = JoinOrder()
   /// For each class.
-  private var chosenKeys: [ChosenKeys?] = []
+  var chosenKeys: [ChosenKeys?] = []
   /// For each class, the tables in which its column is not unique.
   private lazy var referring: [RelationSet] = cluster.classes.map { known in
     known.members.reduce(0) {
@@ -31,12 +31,12 @@ final class JoinPlanner {
     }
   }
   private lazy var steady = planner.steadyRelations(of: cluster)
-  private lazy var isRepeatable: Bool =
+  lazy var isRepeatable: Bool =
     planner.binder.routineVolatility != .volatile && !cluster.conditions.contains(where: \.expression.callsVolatile)
     && cluster.leaves.allSatisfy { $0.plan.isRepeatable && !($0.on + $0.filters).contains(where: \.callsVolatile) }
-  private var lookups: [LookupKey: PlanNode?] = [:]
+  var lookups: [LookupKey: PlanNode?] = [:]
   /// Those that were planned for a relation, with what they were planned of.
-  private var made: [[(conditions: [TypedExpression], needed: SlotSet, node: PlanNode?)]]
+  var made: [[(conditions: [TypedExpression], needed: SlotSet, node: PlanNode?)]]
 
   init(_ planner: Planner, _ cluster: JoinCluster, valuesLeft: [FrameSlot: Double]) {
     self.valuesLeft = valuesLeft
@@ -72,7 +72,9 @@ final class JoinPlanner {
     }
   }
 
-  private func bit(_ relation: Int) -> RelationSet { 1 << RelationSet(relation) }
+  func bit(_ relation: Int) -> RelationSet { 1 << RelationSet(relation) }
+
+  func single(_ set: RelationSet) -> Int? { set.nonzeroBitCount == 1 ? set.trailingZeroBitCount : nil }
 
   // MARK: Sizes
 
@@ -247,7 +249,7 @@ final class JoinPlanner {
   }
 
   /// The relations as they are written.
-  private var written: JoinOrder.Tree {
+  var written: JoinOrder.Tree {
     cluster.leaves.indices.dropFirst().reduce(.relation(0)) { .join($0, .relation($1)) }
   }
 
@@ -263,12 +265,12 @@ final class JoinPlanner {
     }
   }
 
-  private func part(_ index: Int, _ node: PlanNode) -> Part {
+  func part(_ index: Int, _ node: PlanNode) -> Part {
     Part(node: node, set: bit(index), slots: cluster.leaves[index].slots)
   }
 
   /// - Parameter limit: how many rows will be taken, if that is known.
-  private func join(_ a: Part, _ b: Part, limit: Double?) -> Join {
+  func join(_ a: Part, _ b: Part, limit: Double?) -> Join {
     let set = a.set | b.set
     let rows = order.rows(set)
     let leaf = b.leaf.map { cluster.leaves[$0] }
@@ -282,325 +284,15 @@ final class JoinPlanner {
       slots: kind == .semi || kind == .anti ? a.slots : a.slots.union(b.slots))
   }
 
-  private func part(_ joined: PlanNode, of join: Join) -> Part {
+  func part(_ joined: PlanNode, of join: Join) -> Part {
     var node = planner.filtered(joined, join.above)
     node.rows = join.rows
     return Part(node: node, set: join.set, slots: join.slots)
   }
 
-  // MARK: Rows in order
-
-  /// One relation is read or sorted in the wanted order, and the others are joined to it so that the order stays: a page of a
-  /// list then costs no more than its rows. Nil where that is not possible, or not cheaper than to sort all.
-  private func inOrder(_ wanted: [SortKey], asked: ArraySlice<SortKey>, _ limit: Double?, otherwise: PlanNode) -> Part?
-  {
-    guard !wanted.isEmpty || limit != nil else { return nil }
-    let rows = max(otherwise.rows, 2)
-    var toBeat = otherwise.cost + rows * min(rows, limit ?? .infinity).logarithm * Planner.Cost.compare
-    if wanted.isEmpty {
-      toBeat = otherwise.cost(of: limit)
-      guard toBeat > Planner.Cost.leastRows else { return nil }
-    }
-    // The rows that are wanted may come late: what is sure goes before what is a little cheaper.
-    toBeat /= 1.5
-    var best: Part?
-    let taken = limit.map { min(1, $0 / max(otherwise.rows, 1)) }
-    for (index, wanted, own) in leads(wanted, asked: asked) {
-      // That reads nothing in vain, and the one row may have far more partners than the average.
-      if let taken, let first = behindOneRow(index, in: own, taken: taken, limit: limit),
-        let found = inOrder(from: first, wanted, taken: taken, toBeat: 1.6 * toBeat)
-      {
-        return found.0
-      }
-      let first = part(index, leading(index, in: own, taken: taken, toBeat: toBeat))
-      if let found = inOrder(from: first, wanted, taken: taken, toBeat: toBeat) { (best, toBeat) = found }
-    }
-    return best
-  }
-
-  /// The relations that have the first keys of an order, which is enough: rows that are equal in those are sorted together.
-  private func leads(_ wanted: [SortKey], asked: ArraySlice<SortKey>) -> [(Int, wanted: [SortKey], own: [SortKey])] {
-    var found: [(Int, wanted: [SortKey], own: [SortKey])] = []
-    for index in cluster.leaves.indices where order.relations[index].requires == 0 {
-      func isOwn(_ key: SortKey) -> Bool { planner.slots(key.expression).isSubset(of: cluster.leaves[index].slots) }
-      let equal = wanted.map { $0.by(cluster.equal(to: $0.expression, in: index) ?? $0.expression) }
-      let own = Array(equal.prefix(while: isOwn))
-      guard wanted.isEmpty || !own.isEmpty && (isOwn(wanted[0]) || mayStandIn(index, by: own)) else { continue }
-      found.append((index, equal, own))
-      // An index may have a column that decides nothing, and a hash join keeps only an order of what is read behind it.
-      let written = Array(asked.prefix(while: isOwn))
-      if !written.isEmpty, !Planner.satisfies(written, own) { found.append((index, Array(asked), written)) }
-    }
-    return found
-  }
-
-  /// Whether a relation may give the order of another's column better than that one does. Many of its rows may fail together
-  /// for one of the other, and so do nulls that no index leaves out.
-  private func mayStandIn(_ relation: Int, by keys: [SortKey]) -> Bool {
-    let (leaf, column) = (cluster.leaves[relation], keys[0].expression)
-    let isNarrowed = !leaf.filters.isEmpty || usable(relation, ~bit(relation)).nonzeroBitCount > 1
-    guard isNarrowed || keys.count > 1 || planner.isKey(column) else { return false }
-    guard keys[0].nullsFirst, !planner.isNeverNull(column, in: leaf.plan) else { return true }
-    return planner.presence(of: keys, relation, in: cluster) != nil
-  }
-
-  /// A single row, and its partners in a table along an index that has them in order: one person's last tasks, or the tasks
-  /// behind the last of a page.
-  private func behindOneRow(_ relation: Int, in keys: [SortKey], taken: Double, limit: Double?) -> Part? {
-    let leaf = cluster.leaves[relation]
-    guard !keys.isEmpty, leaf.plan.scannedTable != nil else { return nil }
-    let singles = cluster.leaves.indices.filter {
-      $0 != relation && order.relations[$0].requires == 0 && planner.hasOneRowAtMost(bases[$0])
-        && usable(relation, bit($0)) != 0
-    }
-    guard let one = singles.first(where: { order.isHashed(bit($0), bit(relation)) }) ?? singles.first else {
-      return nil
-    }
-    let join = join(part(one, bases[one]), part(relation, bases[relation]), limit: limit)
-    let rows = planner.plan(
-      leaf.plan, needed: join.needed.union(planner.slots(keys.map(\.expression))),
-      filters: leaf.filters + join.conditions + planner.bounds(of: keys, relation, in: cluster), wanted: keys,
-      limit: max(1, taken * join.rows))
-    guard planner.isLookup(rows) else { return nil }
-    var node = loop(join, bases[one], rows, leaf.slots)
-    (node.order, node.startup) = (rows.order, bases[one].cost + rows.startup)
-    return part(node, of: join)
-  }
-
-  /// - Parameter taken: the fraction of the rows that will be read, if that is known.
-  private func inOrder(from first: Part, _ wanted: [SortKey], taken: Double?, toBeat: Double) -> (Part, cost: Double)? {
-    var found = first
-    let shared = Planner.shared(found.node.order, wanted)
-    guard shared == wanted.count || shared > 0 && taken != nil else { return nil }
-    let keys = Array(wanted.prefix(shared))
-    let group = shared == wanted.count ? 0 : 1 / planner.groups(keys.map(\.expression), of: max(found.node.rows, 1))
-    let (firstRows, least) = (max(found.node.rows, 1), taken.map { min(1, $0 + group) })
-    var read = least
-    while case let cost = found.node.cost(ofFraction: read ?? 1), cost < toBeat {
-      if found.set.nonzeroBitCount == cluster.leaves.count { return (found, cost) }
-      var next: Part?
-      for relation in candidates(behind: found.set) where next == nil {
-        next = keeping(keys, of: found, relation, taken: read)
-      }
-      guard let next else { return nil }
-      found = next
-      guard let least, case let rows = max(next.node.rows, 1), rows < firstRows else { continue }
-      // One row has to get this far. The fewer do, the likelier they are misjudged, or lie together.
-      let doubt = min(4, (firstRows / rows).squareRoot().squareRoot())
-      read = min(1, max(read ?? 0, max(least, 1 / rows) * doubt))
-    }
-    return nil
-  }
-
-  /// The relation that gives the order, by an index or sorted, if either is worth it.
-  private func leading(_ relation: Int, in keys: [SortKey], taken: Double?, toBeat: Double) -> PlanNode {
-    let (leaf, needed) = (cluster.leaves[relation], cluster.needed(behind: bit(relation)))
-    if leaf.plan.scannedTable == nil {
-      // Without a bound that would double within doubles.
-      planner.leadsLeft -= 1
-      guard planner.leadsLeft >= 0 else { return bases[relation] }
-    }
-    let node = planner.plan(
-      leaf.plan, needed: needed, filters: leaf.filters + planner.bounds(of: keys, relation, in: cluster), wanted: keys,
-      limit: taken.map { max(1, $0 * bases[relation].rows) })
-    guard taken ?? 1 < 1, !keys.isEmpty, Planner.shared(node.order, keys) == 0, toBeat > Planner.Cost.leastRows,
-      canSort(by: keys, needed), isRepeatable
-    else { return node }
-    return planner.sorted(node, keys, saved: leaf.slots.intersection(needed))
-  }
-
-  private func canSort(by keys: [SortKey], _ needed: SlotSet) -> Bool {
-    // A key that is computed might fail for a row that no join lets through.
-    keys.allSatisfy { $0.expression.withoutRelabel.columnSlot.map(needed.contains) ?? false }
-  }
-
-  /// The relations that can be joined next, those first that leave the fewest rows. What is read whole comes last, if a lookup
-  /// may become possible by then.
-  private func candidates(behind set: RelationSet) -> [Int] {
-    let possible = cluster.leaves.indices.filter { set & bit($0) == 0 && order.relations[$0].requires & ~set == 0 }
-    guard possible.count > 1 else { return possible }
-    func isDue(_ relation: Int) -> Bool {
-      if isSmall(relation) || lookup(relation, from: set) != nil { return true }
-      guard order.isHashed(set, bit(relation)) else { return false }
-      return cluster.leaves[relation].kind != .inner || usable(relation, set) == usable(relation, ~bit(relation))
-    }
-    return possible.map { (isDue($0) ? 0 : 1, order.rows(set | bit($0)), $0) }.sorted(by: <).map(\.2)
-  }
-
-  private func keeping(_ keys: [SortKey], of a: Part, _ relation: Int, taken: Double?) -> Part? {
-    let b = part(relation, bases[relation])
-    let limit = taken.map { $0 * max(order.rows(a.set | b.set), 1) }
-    let join = join(a, b, limit: limit)
-    let lookups = looked(a, b, join, taken: limit)
-    var node = lookups ?? (isSmall(relation) ? tried(a, b, join) : nil)
-    // A few lookups cost what they are expected to, wherever their rows lie.
-    if node == nil || a.node.rows * (taken ?? 1) >= Planner.Cost.leastRows {
-      let whole = lookups == nil || mayReadUnasked(relation) ? hashed(a, b, join, keeping: keys) : nil
-      for case let other? in [merged(a, with: relation, join, limit: limit), whole]
-      where other.cost(of: limit) < node?.cost(of: limit) ?? .infinity {
-        node = other
-      }
-    }
-    return node.map { part($0, of: join) }
-  }
-
-  /// Whether rows that no lookup asks for can bring neither an error nor a conflict.
-  private func mayReadUnasked(_ relation: Int) -> Bool {
-    guard case .scan = cluster.leaves[relation].plan, !planner.isSerializable else { return false }
-    return !cluster.leaves[relation].filters.contains(where: \.mayFail)
-  }
-
-  /// A hash join that gives its rows in an order of `a`: see `OrderedJoinSource`.
-  private func hashed(_ a: Part, _ b: Part, _ join: Join, keeping keys: [SortKey]) -> PlanNode? {
-    guard let relation = b.leaf, !cluster.leaves[relation].isLateral, canSort(by: keys, join.needed), isRepeatable,
-      planner.fitsMemory(b.node, b.slots.intersection(join.needed).sorted())
-    else { return nil }
-    var node = planner.joinedAsWhole(
-      join.kind, a.node, a.slots, marked(b), b.slots, join.conditions, rows: join.rows, needed: join.needed,
-      keepsRight: true, isRepeatable: true)
-    guard case .hashJoin = node.kind else { return nil }
-    (node.order, node.keptOrder) = (keys, keys.isEmpty ? nil : keys)
-    return node
-  }
-
-  /// Whether all its rows can be tried with each row of the others.
-  private func isSmall(_ relation: Int) -> Bool { bases[relation].rows <= 10 && !cluster.leaves[relation].isLateral }
-
-  /// Every row with every other, in the order of `a`.
-  private func tried(_ a: Part, _ b: Part, _ join: Join) -> PlanNode {
-    let saved = b.slots.intersection(join.needed.union(planner.slots(join.conditions)))
-    var node = planner.product(
-      join.kind, a.node, marked(b), TypedExpression.conjunction(planner.ordered(join.conditions)),
-      saved: saved.sorted(),
-      cost: a.node.cost + b.node.cost, rows: join.rows, isRepeatable: isRepeatable)
-    node.startup += b.node.cost
-    return node
-  }
-
-  // MARK: Lookups
-
-  /// The relation's rows for one row of `others`, found by an index (or read anew, if it is LATERAL); nil without one. For
-  /// its cost: the same for all that can use the same conditions.
-  private func lookup(_ relation: Int, from others: RelationSet) -> PlanNode? {
-    let leaf = cluster.leaves[relation]
-    if leaf.kind == .inner, let waiting = single(others), cluster.leaves[waiting].kind == .semi {
-      return reversed(relation, waiting)
-    }
-    let key = LookupKey(relation: relation, conditions: usable(relation, others))
-    if let known = lookups[key] { return known }
-    let found = makeLookup(relation, from: others, needed: cluster.needed(behind: others | bit(relation)))
-    lookups[key] = .some(found)
-    return found
-  }
-
-  /// The lookup as it is run. What it compares with depends on the whole of `others`: a class is represented by one column.
-  private func makeLookup(_ relation: Int, from others: RelationSet, needed: SlotSet) -> PlanNode? {
-    let leaf = cluster.leaves[relation]
-    let conditions =
-      leaf.kind == .inner
-      ? cluster.equalities(bit(relation), others) + cluster.newConditions(others, bit(relation)) : leaf.on
-    let own = needed.intersection(leaf.slots)
-    for known in made[relation]
-    where known.needed == own && known.conditions.elementsEqual(conditions, by: { $0.isSame(as: $1) }) {
-      return known.node
-    }
-    let assumed = planner.assumedDistinct
-    defer { planner.assumedDistinct = assumed }
-    for case (let known, let chosen?) in zip(order.classes, chosenKeys)
-    where known.relations & others != 0 && leaf.slots.contains(chosen.slot) {
-      planner.assumedDistinct[chosen.slot] = chosen.distinct.ofAll
-    }
-    func make() -> PlanNode? { makeLookup(relation, by: conditions, needed: needed) }
-    let node = !leaf.isLateral && conditions.contains { $0.equated != nil } ? planner.withFewSeeks(make) : make()
-    made[relation].append((conditions, own, node))
-    return node
-  }
-
-  private func makeLookup(_ relation: Int, by conditions: [TypedExpression], needed: SlotSet) -> PlanNode? {
-    let leaf = cluster.leaves[relation]
-    let (filters, asksForOne) = (leaf.filters + conditions, leaf.kind == .semi || leaf.kind == .anti)
-    func derived() -> PlanNode? {
-      let found = planner.lookup(derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: filters)
-      return asksForOne ? found.map { planner.thinned($0, of: leaf.plan, computed: filters) } : found
-    }
-    var found = planner.lookup(leaf.plan, needed: needed, filters: filters)
-    if let plain = found {
-      if planner.asksWholeSubquery(leaf.plan), let joined = derived(), joined.startup == 0,
-        joined.cost < plain.cost + max(plain.rows, 1) * 16 * Planner.Cost.seek
-      {
-        found = joined
-      }
-    } else if leaf.isLateral {
-      return planner.filtered(bases[relation], conditions)
-    } else if !conditions.isEmpty {
-      found = derived()
-    }
-    return asksForOne ? found.map(Self.toFirstRow) : found
-  }
-
-  /// A lookup that ends with its first row.
-  private static func toFirstRow(_ node: PlanNode) -> PlanNode {
-    guard node.rows > 1 else { return node }
-    // With a filter it may come late, and for some keys never.
-    var fraction = 2 / node.rows + 1 / 32
-    if case .scan(let plan) = node.kind {
-      guard plan.path.listing == nil, plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle) else {
-        return node
-      }
-      if plan.filter == nil, plan.entryFilter == nil { fraction = 1 / node.rows }
-    }
-    var first = node
-    first.cost = min(node.cost, Planner.Cost.seek + node.cost(ofFraction: fraction))
-    return first
-  }
-
-  private func single(_ set: RelationSet) -> Int? { set.nonzeroBitCount == 1 ? set.trailingZeroBitCount : nil }
-
-  /// A bit for each class and condition that connects the relation with `others`.
-  private func usable(_ relation: Int, _ others: RelationSet) -> UInt64 {
-    var found: UInt64 = 0
-    var place: UInt64 = 0
-    for known in order.classes where known.relations & bit(relation) != 0 {
-      if known.relations & others != 0 { found |= 1 << (place & 63) }
-      place += 1
-    }
-    for condition in order.conditions where condition.relations & bit(relation) != 0 {
-      if condition.relations & ~(others | bit(relation)) == 0 { found |= 1 << (place & 63) }
-      place += 1
-    }
-    return found
-  }
-
-  /// The rows of `relation` that one row of a semi join's right side asks for.
-  private func reversed(_ relation: Int, _ waiting: Int) -> PlanNode? {
-    let key = LookupKey(relation: relation, conditions: .max - UInt64(waiting))
-    if let known = lookups[key] { return known }
-    let found = makeReversed(relation, waiting, needed: cluster.needed(behind: bit(relation) | bit(waiting)))
-    lookups[key] = .some(found)
-    return found
-  }
-
-  private func makeReversed(_ relation: Int, _ waiting: Int, needed: SlotSet) -> PlanNode? {
-    let (own, leaf) = (cluster.leaves[relation], cluster.leaves[waiting])
-    guard order.relations[waiting].requires == bit(relation), distinctKeys(leaf, own.slots) != nil else { return nil }
-    return planner.withFewSeeks { planner.lookup(own.plan, needed: needed, filters: own.filters + leaf.on) }
-  }
-
-  /// What a semi join compares of its right side, if it does nothing but compare: different keys find different rows.
-  private func distinctKeys(_ leaf: JoinLeaf, _ others: SlotSet) -> [TypedExpression]? {
-    var keys: [TypedExpression] = []
-    for part in leaf.on {
-      guard let key = planner.hashKey(part, others, leaf.slots), planner.slots(key.probe).isSubset(of: others) else {
-        return nil
-      }
-      keys.append(key.build)
-    }
-    return keys.isEmpty ? nil : keys
-  }
-
   // MARK: Ways to join
 
-  private struct Join {
+  struct Join {
     var kind: JoinKind
     var conditions: [TypedExpression]
     /// Tested behind an outer join.
@@ -634,14 +326,14 @@ final class JoinPlanner {
     return candidates.min { $0.cost < $1.cost }!
   }
 
-  private func marked(_ part: Part) -> PlanNode {
+  func marked(_ part: Part) -> PlanNode {
     var node = part.node
     node.isSteady = part.set & ~steady == 0
     return node
   }
 
   /// For each row of `a`, the rows of `b` by an index.
-  private func looked(_ a: Part, _ b: Part, _ join: Join, taken: Double? = nil) -> PlanNode? {
+  func looked(_ a: Part, _ b: Part, _ join: Join, taken: Double? = nil) -> PlanNode? {
     guard let leaf = b.leaf, lookup(leaf, from: a.set) != nil,
       let one = makeLookup(leaf, from: a.set, needed: join.needed)
     else { return nil }
@@ -709,7 +401,7 @@ final class JoinPlanner {
       areRowsAlike: differing.isEmpty && (join.kind == .inner || join.kind == .left))
   }
 
-  private func loop(_ join: Join, _ outer: PlanNode, _ one: PlanNode, _ slots: SlotSet) -> PlanNode {
+  func loop(_ join: Join, _ outer: PlanNode, _ one: PlanNode, _ slots: SlotSet) -> PlanNode {
     PlanNode(
       .nestedLoop(
         join.kind, outer: outer, inner: one, condition: nil, innerSlots: slots.intersection(join.needed).sorted()),
@@ -762,7 +454,7 @@ final class JoinPlanner {
   }
 
   /// With a relation that is read, or sorted, in the order of `a`.
-  private func merged(_ a: Part, with relation: Int, _ join: Join, limit: Double?) -> PlanNode? {
+  func merged(_ a: Part, with relation: Int, _ join: Join, limit: Double?) -> PlanNode? {
     let (leaf, base) = (cluster.leaves[relation], bases[relation])
     guard !leaf.isLateral, let plan = mergePlan(a, part(relation, base), join),
       let right = planner.replanned(

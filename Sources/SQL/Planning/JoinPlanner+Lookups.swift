@@ -1,0 +1,122 @@
+internal import Values
+
+// The rows of one relation for one row of others.
+
+extension JoinPlanner {
+  /// The relation's rows for one row of `others`, found by an index (or read anew, if it is LATERAL); nil without one. For
+  /// its cost: the same for all that can use the same conditions.
+  func lookup(_ relation: Int, from others: RelationSet) -> PlanNode? {
+    let leaf = cluster.leaves[relation]
+    if leaf.kind == .inner, let waiting = single(others), cluster.leaves[waiting].kind == .semi {
+      return reversed(relation, waiting)
+    }
+    let key = LookupKey(relation: relation, conditions: usable(relation, others))
+    if let known = lookups[key] { return known }
+    let found = makeLookup(relation, from: others, needed: cluster.needed(behind: others | bit(relation)))
+    lookups[key] = .some(found)
+    return found
+  }
+
+  /// The lookup as it is run. What it compares with depends on the whole of `others`: a class is represented by one column.
+  func makeLookup(_ relation: Int, from others: RelationSet, needed: SlotSet) -> PlanNode? {
+    let leaf = cluster.leaves[relation]
+    let conditions =
+      leaf.kind == .inner
+      ? cluster.equalities(bit(relation), others) + cluster.newConditions(others, bit(relation)) : leaf.on
+    let own = needed.intersection(leaf.slots)
+    for known in made[relation]
+    where known.needed == own && known.conditions.elementsEqual(conditions, by: { $0.isSame(as: $1) }) {
+      return known.node
+    }
+    let assumed = planner.assumedDistinct
+    defer { planner.assumedDistinct = assumed }
+    for case (let known, let chosen?) in zip(order.classes, chosenKeys)
+    where known.relations & others != 0 && leaf.slots.contains(chosen.slot) {
+      planner.assumedDistinct[chosen.slot] = chosen.distinct.ofAll
+    }
+    func make() -> PlanNode? { makeLookup(relation, by: conditions, needed: needed) }
+    let node = !leaf.isLateral && conditions.contains { $0.equated != nil } ? planner.withFewSeeks(make) : make()
+    made[relation].append((conditions, own, node))
+    return node
+  }
+
+  func makeLookup(_ relation: Int, by conditions: [TypedExpression], needed: SlotSet) -> PlanNode? {
+    let leaf = cluster.leaves[relation]
+    let (filters, asksForOne) = (leaf.filters + conditions, leaf.kind == .semi || leaf.kind == .anti)
+    func derived() -> PlanNode? {
+      let found = planner.lookup(derived: leaf.plan, whole: bases[relation].cost, needed: needed, filters: filters)
+      return asksForOne ? found.map { planner.thinned($0, of: leaf.plan, computed: filters) } : found
+    }
+    var found = planner.lookup(leaf.plan, needed: needed, filters: filters)
+    if let plain = found {
+      if planner.asksWholeSubquery(leaf.plan), let joined = derived(), joined.startup == 0,
+        joined.cost < plain.cost + max(plain.rows, 1) * 16 * Planner.Cost.seek
+      {
+        found = joined
+      }
+    } else if leaf.isLateral {
+      return planner.filtered(bases[relation], conditions)
+    } else if !conditions.isEmpty {
+      found = derived()
+    }
+    return asksForOne ? found.map(Self.toFirstRow) : found
+  }
+
+  /// A lookup that ends with its first row.
+  private static func toFirstRow(_ node: PlanNode) -> PlanNode {
+    guard node.rows > 1 else { return node }
+    // With a filter it may come late, and for some keys never.
+    var fraction = 2 / node.rows + 1 / 32
+    if case .scan(let plan) = node.kind {
+      guard plan.path.listing == nil, plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle) else {
+        return node
+      }
+      if plan.filter == nil, plan.entryFilter == nil { fraction = 1 / node.rows }
+    }
+    var first = node
+    first.cost = min(node.cost, Planner.Cost.seek + node.cost(ofFraction: fraction))
+    return first
+  }
+
+  /// A bit for each class and condition that connects the relation with `others`.
+  func usable(_ relation: Int, _ others: RelationSet) -> UInt64 {
+    var found: UInt64 = 0
+    var place: UInt64 = 0
+    for known in order.classes where known.relations & bit(relation) != 0 {
+      if known.relations & others != 0 { found |= 1 << (place & 63) }
+      place += 1
+    }
+    for condition in order.conditions where condition.relations & bit(relation) != 0 {
+      if condition.relations & ~(others | bit(relation)) == 0 { found |= 1 << (place & 63) }
+      place += 1
+    }
+    return found
+  }
+
+  /// The rows of `relation` that one row of a semi join's right side asks for.
+  func reversed(_ relation: Int, _ waiting: Int) -> PlanNode? {
+    let key = LookupKey(relation: relation, conditions: .max - UInt64(waiting))
+    if let known = lookups[key] { return known }
+    let found = makeReversed(relation, waiting, needed: cluster.needed(behind: bit(relation) | bit(waiting)))
+    lookups[key] = .some(found)
+    return found
+  }
+
+  func makeReversed(_ relation: Int, _ waiting: Int, needed: SlotSet) -> PlanNode? {
+    let (own, leaf) = (cluster.leaves[relation], cluster.leaves[waiting])
+    guard order.relations[waiting].requires == bit(relation), distinctKeys(leaf, own.slots) != nil else { return nil }
+    return planner.withFewSeeks { planner.lookup(own.plan, needed: needed, filters: own.filters + leaf.on) }
+  }
+
+  /// What a semi join compares of its right side, if it does nothing but compare: different keys find different rows.
+  func distinctKeys(_ leaf: JoinLeaf, _ others: SlotSet) -> [TypedExpression]? {
+    var keys: [TypedExpression] = []
+    for part in leaf.on {
+      guard let key = planner.hashKey(part, others, leaf.slots), planner.slots(key.probe).isSubset(of: others) else {
+        return nil
+      }
+      keys.append(key.build)
+    }
+    return keys.isEmpty ? nil : keys
+  }
+}
