@@ -11,6 +11,8 @@ internal import Values
 struct WorkingTable {
   var id: Int
   var references = 0
+  /// Where the step has the first column.
+  var base: FrameSlot = 0
   /// The types of the columns that are carried along, and where the step has them.
   var carried: [SQLType] = []
   var slots: [FrameSlot] = []

@@ -224,6 +224,7 @@ extension Binder {
       let base = newSlots(types)
       let slots = Array(base..<base + types.count)
       workingTables[id]?.references += 1
+      workingTables[id]?.base = base
       workingTables[id]?.slots = Array(slots.suffix(recursion.carried.count))
       let columns = zip(commonTables[id].columns, slots).map { column, slot in
         ScopeColumn(name: column.name, expression: .column(slot, column.type))

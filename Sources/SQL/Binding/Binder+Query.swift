@@ -242,8 +242,10 @@ extension Binder {
     let initial = try settled(try bind(operation.left, parent: scope))
     var columns = initial.columns.map { (name: $0.name, type: $0.expression.type) }
     try rename(&columns, table)
+    // Nothing holds later rounds to a length or a precision of the first.
+    let unlimited = columns.map { (name: $0.name, type: $0.type.modifier < 0 ? $0.type : SQLType($0.type.id)) }
     commonTables.append(
-      BoundCommonTable(name: table.name.text, body: .query(initial), columns: columns, materialized: true))
+      BoundCommonTable(name: table.name.text, body: .query(initial), columns: unlimited, materialized: true))
     let id = commonTables.count - 1
     recursions += 1
     let recursion = recursions
@@ -308,9 +310,12 @@ extension Binder {
           hint: "Cast the output of the non-recursive term to the correct type.", position: expression.position)
       }
       node.stepColumns.append(try resolver.coerce(expression, to: SQLType(column.type.id), .implicit))
-      let slot = newSlot(column.type)
+      let isPassedOn = expression.columnSlot == working.map { $0.base + index }
+      let type = isPassedOn || expression.type.base == column.type.base ? column.type : unlimited[index].type
+      let slot = newSlot(type)
       node.slots.append(slot)
-      outputs.append(OutputColumn(name: column.name, expression: .column(slot, column.type)))
+      outputs.append(OutputColumn(name: column.name, expression: .column(slot, type)))
+      commonTables[id].columns[index].type = type
     }
     for (column, expression) in zip(carried, carriedOn) {
       let type = column.initial.type

@@ -35,6 +35,8 @@ final class HashJoinSource: EvaluatingSource {
   private var probeHash: UInt32 = 0
   private let probeValues: ValueBuffer
   private var hasProbe = false
+  /// Whether the other side's first row is in the frame, and not taken yet.
+  private var hasPeeked = false
   private var matched = false
   private var unmatchedRow = -1
   private var isDone = false
@@ -85,7 +87,14 @@ final class HashJoinSource: EvaluatingSource {
     unmatchedRow = -1
     isDone = false
     spill = nil
+    hasPeeked = false
     if isSteady, state.steady.confirm(self) { return try openProbe() }
+    // Such a join reads all of the other side in any case, and needs no table if that has no row.
+    if kind.givesLoneLeftRows, !kind.givesLoneRightRows {
+      try probe.open()
+      hasPeeked = try probe.next()
+      guard hasPeeked else { return isDone = true }
+    }
     try fill()
     if spill != nil {
       try partitionProbe()
@@ -171,7 +180,14 @@ final class HashJoinSource: EvaluatingSource {
   // MARK: The other side
 
   private func openProbe() throws(SQLError) {
-    if maySpareRows, store.count == 0 { isDone = true } else { try probe.open() }
+    if maySpareRows, store.count == 0 { isDone = true } else if !hasPeeked { try probe.open() }
+  }
+
+  @inline(__always)
+  private func advanceProbe() throws(SQLError) -> Bool {
+    guard hasPeeked else { return try probe.next() }
+    hasPeeked = false
+    return true
   }
 
   /// Computes the keys of the row in the frame; false if one is null.
@@ -191,7 +207,7 @@ final class HashJoinSource: EvaluatingSource {
   /// Moves to the next row of the other side, and to the first kept row of its bucket.
   private func nextProbe() throws(SQLError) -> Bool {
     if let spill { return try nextSpilledProbe(spill) }
-    guard linkedCount > 0 || !maySpareRows, try probe.next() else { return false }
+    guard linkedCount > 0 || !maySpareRows, try advanceProbe() else { return false }
     arena.reset()
     matched = false
     hasProbe = true
@@ -364,9 +380,9 @@ final class HashJoinSource: EvaluatingSource {
   private func partitionProbe() throws(SQLError) {
     guard let spill else { return }
     try spill.build.finish()
-    try probe.open()
+    if !hasPeeked { try probe.open() }
     let row = ValueBuffer(orders.count + probeSlots.count)
-    while try probe.next() {
+    while try advanceProbe() {
       arena.reset()
       try tick()
       let hasKeys = try readKeys()

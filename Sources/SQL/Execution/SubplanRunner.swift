@@ -4,8 +4,9 @@ internal import Values
 
 /// Evaluates one subquery of an expression.
 ///
-/// A subquery that reads nothing of the rows around it runs once; `IN` over one keeps its rows in a set. A correlated one
-/// runs again whenever it is asked, unless it can be a HashedExistence, or a MemoizeSource has its rows.
+/// A subquery that reads nothing of the rows around it runs once; `IN` over one keeps its rows in a set, and reads no further
+/// than its answers need. A correlated one runs again whenever it is asked, unless it can be a HashedExistence, or a
+/// MemoizeSource has its rows.
 final class SubplanRunner {
   private let planned: PlannedSubquery
   private var state: ExecutionState { evaluator.state }
@@ -20,6 +21,11 @@ final class SubplanRunner {
   private var exists = false
   private var rows: SpillingSet?
   private var list: KeptRows?
+  private var extremes: Extremes?
+  /// Where `list` is there and the source has more: how many rows are collected next.
+  private var nextCount: Int?
+  /// Under which the first were collected: all are to be read under the same.
+  private var settingsGeneration: UInt64 = 0
   private let hashed: HashedExistence?
   /// Of a correlated IN, ANY or ALL that was read to its end: for which values around, and how many more rows are compared one by
   /// one. Before that, the rows behind a match might fail, or never end.
@@ -45,8 +51,7 @@ final class SubplanRunner {
     constant = nil
     resultArena.reset()
     unread = ([], [])
-    rows = nil
-    list = nil
+    (rows, list, extremes) = (nil, nil, nil)
     repeated = nil
     hashed?.forget()
   }
@@ -64,7 +69,7 @@ final class SubplanRunner {
   func close() {
     source?.close()
     hashed?.close()
-    (rows, list) = (nil, nil)
+    (rows, list, extremes) = (nil, nil, nil)
   }
 
   private func build(_ plan: PlanNode) throws(SQLError) -> RowSource {
@@ -180,7 +185,25 @@ final class SubplanRunner {
     guard planned.isConstant || isWorthCollecting() else {
       return try compareEach(comparisons, all: all, arguments, &context)
     }
-    if list == nil { try collect(comparisons, all: all) }
+    if list == nil || nextCount != nil && settingsGeneration != state.services.settingsGeneration {
+      try beginCollecting(comparisons, all: all)
+    }
+    while true {
+      let result = try lookUp(comparisons, all: all, arguments, &context)
+      // Further rows do not change that one has decided.
+      guard let count = nextCount, result.isNull || result.bool == all else { return result }
+      do throws(SQLError) { try collect(count) } catch {
+        // Who asks again must not get an answer from a part.
+        list = nil
+        throw error
+      }
+    }
+  }
+
+  /// The answer of the rows that are collected.
+  private func lookUp(
+    _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments, _ context: inout EvaluationContext
+  ) throws(SQLError) -> Value {
     guard let rows else { return try compareKept(comparisons, all: all, arguments, &context) }
     var isPartial = false
     for index in 0..<arguments.count {
@@ -211,24 +234,29 @@ final class SubplanRunner {
     return repeated.rowsLeft <= 0
   }
 
-  /// Keeps the rows: for `= ANY` and `<> ALL` those without nulls as a set, for other comparisons only those that decide.
-  private func collect(_ comparisons: [ScalarFunction], all: Bool) throws(SQLError) {
-    let source = try prepare()
-    let kept = state.makeKeptRows(width: columns.count)
-    let signs = zip(comparisons, planned.columns).map { function, column in
-      // A date equals a timestamp, and is another number.
-      (function.intrinsic != nil || function.arguments.first == function.arguments.last)
-        && ValueOrder(column.type.id) != nil
-        ? function.comparison(column.type.id, column.type.id) : nil
-    }
+  /// Rows are kept: for `= ANY` and `<> ALL` those without nulls as a set, for other comparisons only those that decide.
+  private func beginCollecting(_ comparisons: [ScalarFunction], all: Bool) throws(SQLError) {
+    let signs = zip(comparisons, planned.columns).map { $0.comparison(with: $1.type.id) }
     let isHashable = signs.allSatisfy { $0 == (all ? .notEqual : .equal) }
-    let set = isHashable ? SpillingSet(planned.columns.map(\.type), state) : nil
-    var extremes =
+    try prepare().open()
+    rows = isHashable ? SpillingSet(planned.columns.map(\.type), state) : nil
+    extremes =
       !isHashable && signs.count == 1 && signs[0] != nil
       ? ValueOrder(planned.columns[0].type.id).map(Extremes.init) : nil
-    let values = ValueBuffer(columns.count)
-    try source.open()
-    while try source.next() {
+    list = state.makeKeptRows(width: columns.count)
+    // Where settings change from row to row, it would begin anew for each.
+    nextCount = planned.maySpareRows && questions == 1 ? 16 : .max
+    settingsGeneration = state.services.settingsGeneration
+  }
+
+  /// Twice as many each time, so that looking up again and again costs no more than the rows.
+  private func collect(_ count: Int) throws(SQLError) {
+    guard let source, let kept = list else { preconditionFailure("collecting has begun") }
+    evaluator.refresh()
+    let (set, values) = (rows, ValueBuffer(columns.count))
+    var left = count
+    while left > 0, try source.next() {
+      left -= 1
       evaluator.arena.reset()
       var isNull = false
       for index in columns.indices {
@@ -244,10 +272,9 @@ final class SubplanRunner {
         unsafe try kept.add(values.buffer)
       }
     }
-    source.close()
     try extremes?.put(into: kept)
-    list = kept
-    rows = set
+    nextCount = left == 0 ? 2 * count : nil
+    if nextCount == nil { source.close() }
   }
 
   private func compareKept(
@@ -340,7 +367,9 @@ private struct Extremes {
     store.set(store.addRow(), 0, value)
   }
 
+  /// In the place of what `rows` has.
   func put(into rows: KeptRows) throws(SQLError) {
+    rows.removeAll()
     for end in [least, greatest] where end.count > 0 {
       try rows.addRow()
       rows.set(0, end.value(0, 0))

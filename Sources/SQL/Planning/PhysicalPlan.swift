@@ -226,6 +226,8 @@ package struct PlannedSubquery: Sendable {
   package var isJoined: Bool
   /// False where nothing can ask it then.
   var hasPlan = true
+  /// Of IN, ANY and ALL: nobody can tell whether rows were read that no answer needs.
+  var maySpareRows = false
   package var keys: Keys?
   var memoize: MemoizePlan?
   /// Those of which it reads the last round: what it keeps holds for one round only.

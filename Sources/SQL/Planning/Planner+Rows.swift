@@ -256,6 +256,10 @@ extension Planner {
     }
     var read = first.count < min(wanted.count, keys.count) ? share(along: first) : share(by: keys)
     var inOrder = plan(input, needed: needed, filters: filters, wanted: order, limit: plain.rows * read)
+    // Groups below count a limit in values of its order, since their other keys may divide nothing.
+    if !isReady(inOrder), !order.isEmpty, input.isOfGroups, spendOnReplanning() {
+      inOrder = plan(input, needed: needed, filters: filters, wanted: order, limit: limit)
+    }
     if !isReady(inOrder), case let shared = Planner.shared(inOrder.order, order), shared > 0,
       keys.allSatisfy({ isMovable($0) && ValueOrder($0.type.id) != nil })
     {
@@ -336,18 +340,22 @@ extension Planner {
     guard call.function.kind == .minimum || call.function.kind == .maximum, call.filter == nil,
       call.arguments.count == 1, !call.arguments[0].callsVolatile, !call.arguments[0].hasSubplan
     else { return nil }
-    let subject = call.arguments[0]
-    let isMaximum = call.function.kind == .maximum
-    let present = TypedExpression(.isNull(subject, negated: true), .bool)
-    for nullsFirst in [isMaximum, !isMaximum] {
-      let key = SortKey(subject, descending: isMaximum, nullsFirst: nullsFirst)
-      let child = plan(node.input, needed: inner, filters: [present], wanted: [key], limit: 1)
-      guard Planner.satisfies(child.order, [key]) else { continue }
-      let one = PlanNode(
-        .limit(child, count: .constant(.int(1), .int8), offset: nil, withTies: nil), rows: 1, cost: Cost.seek)
-      var plain = node
-      plain.input = .oneRow
-      return PlanNode(.aggregate(plain, one, .plain), rows: 1, cost: Cost.seek + 1)
+    guard
+      let child = plan(
+        node.input, fromEndOf: call.arguments[0], isGreatest: call.function.kind == .maximum, needed: inner)
+    else { return nil }
+    var plain = node
+    plain.input = .oneRow
+    return PlanNode(.aggregate(plain, child.firstRow(cost: Cost.seek), .plain), rows: 1, cost: Cost.seek + 1)
+  }
+
+  /// The rows in which a value is not null, from its least or greatest on; nil where no index gives them so.
+  func plan(_ rows: LogicalPlan, fromEndOf value: TypedExpression, isGreatest: Bool, needed: SlotSet) -> PlanNode? {
+    let present = TypedExpression(.isNull(value, negated: true), .bool)
+    for nullsFirst in [isGreatest, !isGreatest] {
+      let key = SortKey(value, descending: isGreatest, nullsFirst: nullsFirst)
+      let node = plan(rows, needed: needed, filters: [present], wanted: [key], limit: 1)
+      if Planner.satisfies(node.order, [key]) { return node }
     }
     return nil
   }
@@ -494,13 +502,31 @@ extension Planner {
   }
 
   /// Whether nothing but one table is read, or one after another.
-  private func isOneTable(_ rows: LogicalPlan) -> Bool {
+  func isOneTable(_ rows: LogicalPlan) -> Bool {
     switch rows {
     case .scan: true
     case .filter(let input, _), .project(let input, _): isOneTable(input)
     case .setOperation(let union):
       union.kind == .union && union.all && isOneTable(union.left) && isOneTable(union.right)
     case .common(let id, let slots, _): !StackGuard.isLow && inlined(id, slots).map(isOneTable) ?? false
+    default: false
+    }
+  }
+}
+
+extension PlanNode {
+  /// Under `LIMIT 1`.
+  func firstRow(cost: Double) -> PlanNode {
+    PlanNode(.limit(self, count: .constant(.int(1), .int8), offset: nil, withTies: nil), rows: 1, cost: cost)
+  }
+}
+
+extension LogicalPlan {
+  /// Whether the rows are groups, or different rows, under filters and computed columns alone.
+  fileprivate var isOfGroups: Bool {
+    switch self {
+    case .aggregate, .distinct: true
+    case .filter(let input, _), .project(let input, _): input.isOfGroups
     default: false
     }
   }

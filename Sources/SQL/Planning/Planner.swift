@@ -609,6 +609,7 @@ extension TypedExpression {
   var withoutRelabel: TypedExpression {
     switch node {
     case .cast(let inner, .relabel) where ValueOrder(inner.type.id) == ValueOrder(type.id): inner.withoutRelabel
+    case .cast(let inner, .modifier) where type.widens(inner.type, ignoresZone: false): inner.withoutRelabel
     case .collate(let inner, _): inner.withoutRelabel
     default: self
     }

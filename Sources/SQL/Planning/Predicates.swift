@@ -97,6 +97,13 @@ extension ScalarFunction {
     guard KeyConditions.isCompatible(left, with: right), left != .record, ValueOrder(left) != nil else { return nil }
     return symbol.flatMap(Intrinsic.Comparison.init(symbol:))
   }
+
+  /// What it is of the order of a subquery's column, if ANY or ALL compares with that by it.
+  func comparison(with column: TypeID) -> Intrinsic.Comparison? {
+    // A date equals a timestamp, and is another number.
+    guard intrinsic != nil || arguments.first == arguments.last, ValueOrder(column) != nil else { return nil }
+    return comparison(column, column)
+  }
 }
 
 extension Intrinsic.Comparison {

@@ -40,6 +40,56 @@ import Testing
     #expect(session.lines("SELECT count(*) FROM item").last == "2006")
   }
 
+  @Test func anOuterJoinWithoutRowsHashesNothing() {
+    let rows = "owner o LEFT JOIN (SELECT n, count(*) c FROM item GROUP BY 1) i ON n = o.id WHERE kind || ''"
+    let query = "SELECT concat_ws(' ', count(*), sum(c)) FROM \(rows)"
+    #expect(plan("\(query) = ''").contains("Hash Left Join") && scans("\(query) = ''") == 0, "\(plan("\(query) = ''"))")
+    #expect(session.lines("\(query) = '7'").last == "1 200" && session.lines("\(query) > ''").last == "6 1200")
+  }
+
+  @Test func aCastThatChangesNoValueFindsAnIndex() {
+    _ = session.lines(
+      """
+      CREATE TABLE tag (name varchar(8) UNIQUE, price numeric(6, 2) UNIQUE, made timestamp(3) UNIQUE);
+      INSERT INTO tag SELECT 't' || i, i / 100.0, timestamp '2024-01-01' + i * interval '10 ms' FROM generate_series(1, 2000) i; ANALYZE
+      """)
+    for (condition, count, isFound) in [
+      ("name::varchar(30) = 't19'", 1, true), ("name::varchar(3) = 't19'", 111, false),
+      ("price::numeric(9, 2) = 1.5", 1, true), ("price::numeric(9, 1) = 1.5", 10, false),
+      ("made::timestamp(6) = '2024-01-01 00:00:01'", 1, true),
+      ("made::timestamp(1) = '2024-01-01 00:00:01'", 10, false),
+    ] {
+      let query = "SELECT count(*) FROM tag WHERE \(condition)"
+      #expect(
+        session.lines(query).last == "\(count)" && plan(query).contains("Index Cond") == isFound, "\(plan(query))")
+    }
+  }
+
+  @Test func aRecursionMayOutgrowTheLengthOfItsFirstRows() {
+    let table =
+      "WITH RECURSIVE r (s, t) AS (SELECT 'a'::varchar(2), 'b'::varchar(2) UNION ALL SELECT s || 'a', t FROM r WHERE"
+    let rows = "\(table) length(s) < 6) SELECT count(*) FILTER (WHERE"
+    #expect(session.lines("\(rows) s::varchar(3) = 'aaa') FROM r").last == "4")
+    #expect(session.lines("\(rows) s::varchar(2) = 'aa') FROM r").last == "5")
+    #expect(session.lines("\(table) s::varchar(2) <> 'aa' OR length(s) < 4) SELECT count(*) FROM r").last == "4")
+    _ = session.lines("CREATE TABLE made AS \(table) s < '') SELECT * FROM r")
+    let types =
+      "SELECT string_agg(atttypmod::text, ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = 'made'::regclass"
+    #expect(session.lines("\(types) AND attnum > 0").last == "-1 6")
+  }
+
+  @Test func aPageOfGroupsOfGroupsReadsItsRows() {
+    _ = session.lines(
+      """
+      TRUNCATE item; INSERT INTO item SELECT i, i * 7 % 1200, i FROM generate_series(1, 8000) i;
+      CREATE INDEX ON item (n); ANALYZE
+      """)
+    let query =
+      "SELECT n, max(c) FROM (SELECT n, size, sum(id) c FROM item GROUP BY 1, 2) x GROUP BY 1 ORDER BY 1 LIMIT 2"
+    #expect(session.lines(query) == session.lines("SELECT n, max(id::int8) FROM item GROUP BY 1 ORDER BY 1 LIMIT 2"))
+    #expect(plan(query).contains(/on item.*rows=\d\d loops=1/), "\(plan(query))")
+  }
+
   @Test func whatLooksAlikeHasItsRows() {
     for (rows, count) in [
       ("item WHERE n IN (1, NULL)", 200), ("item WHERE (n IN (NULL)) IS NULL", 2000),

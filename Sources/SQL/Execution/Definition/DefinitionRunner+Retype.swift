@@ -286,7 +286,7 @@ extension DefinitionRunner {
 
 extension SQLType {
   /// Whether it has every value of `other`, in the same bytes, as far as no domain's check refuses it.
-  fileprivate func widens(_ other: SQLType, ignoresZone: Bool) -> Bool {
+  func widens(_ other: SQLType, ignoresZone: Bool) -> Bool {
     if id == other.id, modifier < 0 || modifier == other.modifier { return true }
     switch (other.id, id) {
     case (.text, .text), (.text, .varchar), (.varchar, .text), (.varchar, .varchar):

@@ -1,0 +1,100 @@
+import SQL
+import Testing
+
+/// IN, ANY and ALL read no more of a subquery than their answers need. The same over an array of all its rows is the oracle.
+@Suite struct QuantifiedSubqueryTests {
+  private let test: TestSQL
+  private let session: SQLSession
+
+  init() throws {
+    test = try TestSQL()
+    session = test.session()
+    _ = session.lines(
+      """
+      CREATE TABLE item (id int PRIMARY KEY, n int, late int, kind int NOT NULL, name text);
+      INSERT INTO item SELECT i, i * 7 % 2003, nullif(i, 1990), i % 2, 'n' || i FROM generate_series(1, 2000) i;
+      CREATE INDEX ON item (late DESC); CREATE INDEX ON item (name); CREATE INDEX ON item (kind, late);
+      CREATE TABLE asked (place serial PRIMARY KEY, x int);
+      INSERT INTO asked (x) VALUES (7), (1), (140), (2), (700), (NULL), (1999), (14), (2000), (0), (2002), (2500), (1990), (1);
+      ANALYZE
+      """)
+  }
+
+  private func plan(_ query: String) -> String { session.lines("EXPLAIN ANALYZE \(query)").joined(separator: "\n") }
+
+  private func rowsRead(_ query: String) -> Int {
+    plan(query).matches(of: /Scan.* on item.*rows=(\d+) loops=(\d+)/).reduce(0) { $0 + Int($1.1)! * Int($1.2)! }
+  }
+
+  @Test(arguments: [
+    "id FROM item", "n FROM item", "late FROM item", "late FROM item WHERE kind = 1", "late FROM item WHERE id < 0",
+    "late FROM item WHERE late IS NULL", "late FROM item WHERE kind = place % 2", "-id FROM item",
+    "late FROM item UNION ALL SELECT id FROM item", "a.n FROM item a LEFT JOIN item b ON b.n = a.id + 1",
+  ])
+  func answersAreThoseOfAllRows(_ rows: String) {
+    for comparison in ["= ANY", "<> ALL", "> ANY", ">= ALL", "<= ANY", "< ALL", "<> ANY", "= ALL"] {
+      let answers = ["SELECT \(rows)", "ARRAY(SELECT \(rows))"].map {
+        session.lines("SELECT x \(comparison) (\($0)) AS answer FROM asked ORDER BY place")
+      }
+      #expect(answers[0].count >= 14 && answers[0] == answers[1], "\(comparison)")
+    }
+  }
+
+  @Test func rowsOfSeveralColumnsAndSetsOnDisk() {
+    _ = session.lines("SET work_mem = '64kB'")
+    let rows = "SELECT late, repeat(name, 100) FROM item"
+    let answers = [
+      "(x, repeat('n' || x, 100)) IN (\(rows))",
+      "(SELECT (x, repeat('n' || x, 100)) IN (\(rows) WHERE place > 0 OR id < 0))",
+    ].map { session.lines("SELECT \($0) AS answer FROM asked ORDER BY place") }
+    #expect(answers[0].count >= 14 && answers[0] == answers[1])
+  }
+
+  @Test(arguments: [
+    "35 IN (SELECT n FROM item)", "35 NOT IN (SELECT n FROM item)", "5 < ANY (SELECT n FROM item)",
+    "5 > ALL (SELECT n FROM item)", "5 <> ANY (SELECT n FROM item)", "(35, 1) IN (SELECT n, kind FROM item)",
+    "0 > ANY (SELECT id FROM item)", "3000 > ALL (SELECT late FROM item)", "'z' <= ANY (SELECT name FROM item)",
+    "count(*) FROM asked WHERE x >= ALL (SELECT late FROM item WHERE kind = 1)",
+    "count(*) FROM asked WHERE x < ALL (SELECT id FROM item WHERE id > place - 9)",
+  ])
+  func fewRowsDecide(_ query: String) {
+    #expect(1...16 ~= rowsRead("SELECT \(query)"), "\(plan("SELECT \(query)"))")
+  }
+
+  @Test func laterQuestionsGoOnWhereEarlierOnesEnded() {
+    #expect(rowsRead("SELECT x IN (SELECT n FROM item) FROM asked") == 2000)
+  }
+
+  @Test func whatHasAnEffectIsReadToItsEnd() {
+    _ = session.lines("CREATE SEQUENCE s; SELECT 1 IN (SELECT nextval('s') FROM item)")
+    #expect(session.lines("SELECT currval('s')").last == "2000")
+    #expect(rowsRead("SELECT 1 IN (SELECT id FROM item FOR UPDATE)") == 2000)
+  }
+
+  @Test func aCursorKeepsTheRowsOfItsBeginning() {
+    _ = session.lines(
+      """
+      BEGIN; DECLARE c CURSOR FOR SELECT x IN (SELECT n FROM item) FROM asked ORDER BY place; FETCH c;
+      UPDATE item SET n = 2500; MOVE 3 c
+      """)
+    #expect(session.lines("FETCH c").last == "t")
+    #expect(session.lines("MOVE 6 c; FETCH c").last == "f")
+  }
+
+  @Test func allRowsAreReadUnderTheSameSettings() {
+    let rows = "SELECT n FROM item WHERE n + 0 < current_setting('app.most')::int"
+    _ = session.lines(
+      """
+      BEGIN; SET app.most = 3000; DECLARE c CURSOR FOR SELECT x IN (\(rows)) FROM asked ORDER BY place; FETCH c;
+      SET app.most = 10; MOVE 6 c
+      """)
+    #expect(session.lines("FETCH c").last == "f")
+  }
+
+  @Test func aPreparedStatementBeginsAnew() {
+    _ = session.lines("PREPARE p (int, int) AS SELECT $1 IN (SELECT n FROM item WHERE kind = $2)")
+    for (values, answer) in [("7, 1", "t"), ("7, 0", "f"), ("14, 0", "t"), ("14, 1", "f"), ("21, 1", "t")] {
+      #expect(session.lines("EXECUTE p (\(values))").last == answer, "\(values)")
+    }
+  }
+}
