@@ -112,3 +112,18 @@ SELECT count(r.value) FROM shop_owner o LEFT JOIN meter_reading r ON o.shop = r.
 -- 36 a page of groups over tables of WITH
 WITH m AS (SELECT * FROM meter), r AS (SELECT * FROM meter_reading)
 SELECT m.id, sum(value) FROM m JOIN r ON r.meter = m.id GROUP BY 1 ORDER BY 1 LIMIT 10;
+
+-- 37 a value among many
+SELECT 5 IN (SELECT value FROM meter_reading);
+
+-- 38 one row beside all values
+SELECT count(*) FROM meter WHERE id = 5 AND place > ALL (SELECT value FROM meter_reading);
+
+-- 39 rows above any value of an index
+SELECT count(*) FROM shop_owner WHERE shop > ANY (SELECT meter FROM meter_reading);
+
+-- 40 an outer join without rows
+SELECT count(c) FROM meter m LEFT JOIN (SELECT value, count(*) c FROM meter_reading GROUP BY 1) r ON r.value = m.place WHERE m.id > 5000;
+
+-- 41 a page of groups of groups
+SELECT meter, max(s) FROM (SELECT meter, value, sum(id) s FROM meter_reading GROUP BY 1, 2) x GROUP BY 1 ORDER BY 1 LIMIT 10;
