@@ -70,8 +70,11 @@ extension Engine {
     var filter = GarbageFilter(horizon: horizon, older: older, deletions: deletions, options: options.tables)
     // What is staged is read once, by the flush that takes it in; and a load says nothing of what will be asked for.
     let isOfLoad = !waiting.staged.isEmpty || memtable.hasStaged
+    // In tables of their own, staged records are dropped unread; beside others' rows each flush would overlap all before it.
+    var limits = TableOutput.Limits()
+    if isOfLoad { limits.cuts = unsafe [[StagedWrite.space], [StagedWrite.space + 1]] }
     let output = store.makeOutput(
-      deletions: filter.surviving(deletions), fillsCache: options.flushFillsCache && !isOfLoad)
+      deletions: filter.surviving(deletions), limits: limits, fillsCache: options.flushFillsCache && !isOfLoad)
     let tables: [TableMetadata]
     do throws(StorageError) {
       let staged = try waiting.staged.isEmpty ? nil : TakenWrites(waiting.staged, self)

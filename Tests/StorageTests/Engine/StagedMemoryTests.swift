@@ -51,6 +51,24 @@ import Testing
     #expect((90...110).contains(try Self.held(engine, Self.mark + [60]) ?? 0))
   }
 
+  @Test func itsRecordsAreDroppedUnreadThoughOthersWroteBesideThem() throws {
+    let driver = try Self.open()
+    let engine = driver.engine
+    defer { engine.close() }
+    for _ in 0..<2 {
+      for prefix in [[3], Self.mark + [60], [50]] { try Self.write(engine, prefix) }
+      try engine.flush()
+    }
+    try engine.apply(7, 7, [[.takeStaged(Self.mark, [])]])
+    engine.publish(Version(7))
+    try engine.flush()
+    let before = engine.statistics.tableSizeBytesPerLevel[0]
+    try #require(try engine.work())
+    let after = engine.statistics
+    #expect(after.compaction.drops == 1 && after.compaction.merges == 0)
+    #expect(after.tableSizeBytesPerLevel[0] + 2048 < before)
+  }
+
   /// Neither its records nor the rows that come of them; and what others have there stays when the records' tables go.
   @Test func nothingOfItStaysInTheCache() throws {
     let driver = try Self.open()
