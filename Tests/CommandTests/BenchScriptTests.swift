@@ -47,4 +47,30 @@ import Testing
     // Nothing is left: the servers are gone, and so is their data.
     #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path).sorted() == ["log", "results"])
   }
+
+  @Test(.enabled(if: hasPython))
+  func aRunThatIsTerminatedReportsWhatItHas() throws {
+    let scratch = Scratch()
+    let (process, said) = (Process(), Pipe())
+    process.executableURL = Synod.root.appendingPathComponent("bench/run")
+    process.arguments =
+      ["--small", "--no-install", "--only", "Durable commits, embedded", "--synod", Synod.executable.path]
+      + ["--clients", Array(repeating: "1", count: 1000).joined(separator: ",")]
+      + ["--directory", scratch.path, "--output", scratch.path + "/results"]
+    (process.standardOutput, process.standardError) = (said, said)
+    try process.run()
+    // A case is told before it is noted, so the first is noted when the second is told.
+    var text = ""
+    while text.components(separatedBy: "1 thread: ").count < 3, case let more = said.fileHandleForReading.availableData,
+      !more.isEmpty
+    {
+      text += String(decoding: more, as: UTF8.self)
+    }
+    process.terminate()
+    text += String(decoding: said.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+    process.waitUntilExit()
+    let path = try #require(text.firstMatch(of: /report: (.*)/), "\(text)").1
+    #expect(try String(contentsOfFile: String(path), encoding: .utf8).contains("The run was stopped before its last"))
+    #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path) == ["results"])
+  }
 }

@@ -27,6 +27,18 @@ def say(text):
     print(text, file=sys.stderr, flush=True)
 
 
+def run_program(main) -> None:
+    """Exits with what `main` returns. SIGTERM and SIGHUP end it as Ctrl-C does, so that it stops its servers."""
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        # Not under nohup.
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, signal.default_int_handler)
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit("interrupted")
+
+
 def install(here):
     """Installs what is missing, without letting the packages start servers of their own."""
     missing = [name for name in PACKAGES if subprocess.run(

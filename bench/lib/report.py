@@ -27,12 +27,13 @@ def summary(samples):
     return figures
 
 
-def write(folder, world, floors, results):
+def write(folder, world, floors, results, case_count):
     """Writes the report, and returns its path."""
     stamp = time.strftime("%Y%m%d-%H%M%S", time.gmtime())
     place = os.path.join(folder, stamp + ("-small" if world.options.small else ""))
     os.makedirs(place)
     about = machine.describe(world)
+    about["cases_left_out"] = case_count - len(results)
     about["options"] = {name: value for name, value in vars(world.options).items() if name not in ("synod", "directory", "output")}
     for result in results:
         result["summary"] = {system: summary(samples) for system, samples in result["samples"].items() if samples}
@@ -60,6 +61,8 @@ def markdown(place, stamp, world, about, floors, results):
     text = [f"# Measurements of {stamp} UTC", ""]
     if options.small:
         text += ["**A small run: it shows that everything works. The figures mean nothing.**", ""]
+    if about["cases_left_out"]:
+        text += [f"**The run was stopped before its last {about['cases_left_out']} cases.**", ""]
     text += [
         f"{about['processors']} processors ({about['processor']}), {about['memory']}, Linux {about['kernel']}, file system "
         f"{about['file_system']}, load {about['load_before']:.1f} at the end. SynodDB at commit {about['commit']}. "

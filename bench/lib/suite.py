@@ -39,8 +39,8 @@ def choose(options):
 
 
 def run(world, chosen):
-    """Runs the cases, all systems in turn, and again: A B A B. A system that fails is noted, and the others go on."""
-    results = []
+    """Runs the cases, all systems in turn, and again: A B A B. Yields the result of each. A system that fails is noted, and the
+    others go on."""
     group = None
     for case in chosen:
         # Where three nodes of each run, nothing else does.
@@ -64,7 +64,6 @@ def run(world, chosen):
         line = ", ".join(
             f"{system} {samples[system][-1].get('per_second', 0):.0f}/s" for system in case.systems if samples[system])
         machine.say(f"{case.name}: {line}")
-        results.append({
+        yield {
             "group": case.group, "table": case.table, "label": case.label, "x": case.x, "tool": case.tool,
-            "samples": samples, "errors": errors})
-    return results
+            "samples": samples, "errors": errors}
