@@ -195,7 +195,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     unsafe isTracked = forCertifier
     unsafe remembersReads =
       forCertifier || options.isWatched
-      || (isolation == .repeatableRead && !isReadOnly && !options.isOneStatement)
+      // READ ONLY that was said behind a savepoint ends with it.
+      || (isolation == .repeatableRead && (!isReadOnly || !savepoints.isEmpty) && !options.isOneStatement)
     unsafe footprint.givesUp = !forCertifier
   }
 

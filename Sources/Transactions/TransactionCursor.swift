@@ -107,15 +107,17 @@ package final class TransactionCursor {
     try transaction.checkActive()
     guard isOpen && !isAtEnd else { return false }
     guard mergesOwn else {
-      if try nextOfEngine() {
-        current = .engine
-        return true
-      }
+      do {
+        if try nextOfEngine() {
+          current = .engine
+          return true
+        }
+      } catch { throw lostPlace(error) }
       finishRange()
       return false
     }
     defer { noteEmptyStart() }
-    return try nextMerged()
+    do { return try nextMerged() } catch { throw lostPlace(error) }
   }
 
   /// Several seeks in a row cost one.
@@ -216,7 +218,9 @@ package final class TransactionCursor {
     unsafe taken = 0
     let withKeys = withKeys || isRemembering
     (isBatched, current) = (false, .none)
-    if mergesOwn { try merge(into: batch, withKeys: withKeys) } else { try fill(batch, withKeys: withKeys) }
+    do {
+      if mergesOwn { try merge(into: batch, withKeys: withKeys) } else { try fill(batch, withKeys: withKeys) }
+    } catch { throw lostPlace(error) }
     isBatched = batch.count > 0
     if isBatched { current = .engine } else { finishRange() }
     return batch.count
@@ -517,6 +521,14 @@ package final class TransactionCursor {
     current = .none
     isAtEnd = true
     notePassed()
+  }
+
+  /// After a step that failed nothing tells how far it had come, and a savepoint may let the transaction go on: all counts as read.
+  @inline(never)
+  private func lostPlace(_ error: TransactionError) -> TransactionError {
+    finishRange()
+    isAtEnd = false
+    return error
   }
 
   /// Remembers the interval from where the cursor began (or last sought) to where it is.

@@ -59,6 +59,33 @@ import Transactions
     database.expectEmpty()
   }
 
+  /// A savepoint lets a transaction go on whose scan was cancelled.
+  @Test(arguments: [false, true]) func aScanThatFailsHasReadWhatItGave(isBatched: Bool) throws {
+    let database = try TestDatabase()
+    try database.write(["a": "1", "b": "1", "c": "1", "d": "1"])
+    let reader = try database.begin(.serializable)
+    #expect(try reader.get("a") == "1")
+    try reader.put("e", "own")
+    // The signal is looked for among keys that do not show.
+    try database.write(Dictionary(uniqueKeysWithValues: (0..<5000).map { ("K\($0)", "1") }))
+    let cursor = try reader.cursor(KeyRange(lower: [0x41], upper: [0x6c]), reverse: true)
+    let (batch, signal) = (RowBatch(), StopSignal())
+    func step() throws -> Bool {
+      guard isBatched else { return try cursor.next() }
+      cursor.taken = try cursor.nextRows(into: batch, withKeys: false)
+      return cursor.taken > 0
+    }
+    signal.raise(1)
+    #expect(throws: TransactionError.self) { try signal.attended { while try step() {} } }
+    cursor.close()
+    let other = try database.begin(.serializable)
+    #expect(try other.get("x") == nil)
+    try other.put("c", "new")
+    try reader.put("x", "new")
+    try other.commit()
+    #expect(throws: TransactionError.self) { try reader.commit() }
+  }
+
   @Test func intervalsAreExact() throws {
     let database = try TestDatabase()
     try database.write(["b": "1", "d": "1", "f": "1"])

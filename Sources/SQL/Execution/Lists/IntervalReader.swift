@@ -124,7 +124,7 @@ final class IntervalReader {
   /// Takes the next of many intervals that may have entries. A look at the next entry tells which are empty; only who must
   /// remember that reads them all.
   private func nextInterval(_ left: inout ArraySlice<ItemInterval>) throws(SQLError) -> KeyRange? {
-    if transaction.isolation != .serializable, let first = left.first?.first, let end = left.last?.last {
+    if !transaction.isMindfulOfReads, let first = left.first?.first, let end = left.last?.last {
       let cursor = try look(at: KeyRange(lower: first, upper: end))
       defer { looker.rest(isLast: false) }
       guard try sqlErrors({ () throws(TransactionError) in try cursor.next() }) else {
@@ -139,7 +139,7 @@ final class IntervalReader {
 
   /// The same for the levels of shapes.
   private func nextLevel(_ left: inout ArraySlice<UInt8>, _ search: ShapeSearch) throws(SQLError) -> UInt8? {
-    if transaction.isolation != .serializable, let first = left.first, let last = left.last,
+    if !transaction.isMindfulOfReads, let first = left.first, let last = left.last,
       usedLevels >> first & 1 == 0
     {
       let cursor = try look(at: KeyRange(lower: search.prefix + [first], upper: search.prefix + [last + 1]))
