@@ -1,4 +1,3 @@
-internal import COpenSSL
 internal import Platform
 internal import Syntax
 
@@ -38,22 +37,15 @@ extension FunctionRegistry {
       return Value(c.arena.copy(bytes))
     }
     scalar("gen_random_uuid", [], .uuid, .volatile) { (_, c) throws(SQLError) in
-      Value(c.arena.copy(try BinaryFunctions.randomIdentifier()))
+      Value(c.arena.copy(BinaryFunctions.randomIdentifier()))
     }
   }
 }
 
 enum BinaryFunctions {
-  static func random(_ count: Int) throws(SQLError) -> [UInt8] {
-    var bytes = [UInt8](repeating: 0, count: count)
-    let status = unsafe bytes.withUnsafeMutableBufferPointer { unsafe RAND_bytes($0.baseAddress, Int32($0.count)) }
-    guard status == 1 else { throw SQLError(.internalError, "could not generate random values") }
-    return bytes
-  }
-
   /// A uuid of version 4.
-  static func randomIdentifier() throws(SQLError) -> [UInt8] {
-    var bytes = try random(16)
+  static func randomIdentifier() -> [UInt8] {
+    var bytes = SystemRandomness.bytes(16)
     bytes[6] = bytes[6] & 0x0f | 0x40
     bytes[8] = bytes[8] & 0x3f | 0x80
     return bytes

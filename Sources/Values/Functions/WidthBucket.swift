@@ -39,10 +39,20 @@ enum WidthBucket {
       areBoundsFinite: a[1].numericSpecial == nil && a[2].numericSpecial == nil, areBoundsEqual: order == 0)
     if order < 0 ? Numeric.compare(a[0], a[1]) < 0 : Numeric.compare(a[0], a[1]) > 0 { return Value(0) }
     if order < 0 ? Numeric.compare(a[0], a[2]) >= 0 : Numeric.compare(a[0], a[2]) <= 0 { return try above(count) }
+    if let bucket = ofSmall(a[0], a[1], a[2], count) { return Value(bucket) }
     let (x, low, high) = (NumericVariable(a[0]), NumericVariable(a[1]), NumericVariable(a[2]))
     let scaled = try NumericVariable.multiply(
       x - low, NumericVariable(count), scale: max(x.displayScale, low.displayScale))
     return Value((try NumericVariable.divide(scaled, high - low, scale: 0, rounding: false).int64 ?? 0) + 1)
+  }
+
+  /// Of a value within the bounds; nil where 128 bits do not do.
+  private static func ofSmall(_ x: Value, _ low: Value, _ high: Value, _ count: Int64) -> Int64? {
+    guard x.isFiniteSmallNumeric, low.isFiniteSmallNumeric, high.isFiniteSmallNumeric else { return nil }
+    let finest = Value(mantissa: 0, scale: max(x.displayScale, low.displayScale, high.displayScale))
+    let start = Numeric.aligned(low, finest).0
+    let (scaled, overflow) = (Numeric.aligned(x, finest).0 - start).multipliedReportingOverflow(by: Int128(count))
+    return overflow ? nil : Int64(scaled / (Numeric.aligned(high, finest).0 - start)) + 1
   }
 
   /// How many of the thresholds, which rise, are not above `x`.

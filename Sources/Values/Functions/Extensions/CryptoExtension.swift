@@ -13,10 +13,10 @@ extension Extension {
   private static let random: [ScalarFunction] = [
     ScalarFunction("gen_random_bytes", [.int4], returns: .bytea, .volatile) { (a, c) throws(SQLError) in
       guard (1...1024).contains(a[0].int) else { throw failed("Length not in range") }
-      return Value(c.arena.copy(try BinaryFunctions.random(Int(a[0].int))))
+      return Value(c.arena.copy(SystemRandomness.bytes(Int(a[0].int))))
     },
     ScalarFunction("gen_random_uuid", [], returns: .uuid, .volatile) { (_, c) throws(SQLError) in
-      Value(c.arena.copy(try BinaryFunctions.randomIdentifier()))
+      Value(c.arena.copy(BinaryFunctions.randomIdentifier()))
     },
   ]
 
@@ -84,7 +84,7 @@ extension Extension {
       throw SQLError(.invalidParameterValue, "gen_salt: Incorrect number of rounds")
     }
     if prefix == "$2a$" { try checkCost(count) }
-    let random = try BinaryFunctions.random(16)
+    let random = SystemRandomness.bytes(16)
     // libcrypt knows the counts of the two old methods itself.
     return try hashing { () throws(PasswordHash.Failure) in
       try PasswordHash.setting(prefix: prefix, rounds: prefix == "$1$" || prefix == "" ? 0 : count, random: random)

@@ -10,14 +10,14 @@ extension Extension {
 
   private static let made: [ScalarFunction] = [
     ScalarFunction("uuid_generate_v1", [], returns: .uuid, .volatile) { (_, c) throws(SQLError) in
-      Value(c.arena.copy(try timed()))
+      Value(c.arena.copy(timed()))
     },
     // The same but for the address of a network card, which is made up here in both.
     ScalarFunction("uuid_generate_v1mc", [], returns: .uuid, .volatile) { (_, c) throws(SQLError) in
-      Value(c.arena.copy(try timed()))
+      Value(c.arena.copy(timed()))
     },
     ScalarFunction("uuid_generate_v4", [], returns: .uuid, .volatile) { (_, c) throws(SQLError) in
-      Value(c.arena.copy(try BinaryFunctions.randomIdentifier()))
+      Value(c.arena.copy(BinaryFunctions.randomIdentifier()))
     },
     ScalarFunction("uuid_generate_v3", [.uuid, .text], returns: .uuid) { (a, c) throws(SQLError) in
       Value(c.arena.copy(try named(a[0].bytes, a[1].bytes, .md5, version: 3, c.arena)))
@@ -59,9 +59,9 @@ extension Extension {
   }
 
   /// Steps of 100 ns since the Gregorian calendar, low part first, then what chance made: clock sequence and node.
-  private static func timed() throws(SQLError) -> [UInt8] {
+  private static func timed() -> [UInt8] {
     let steps = LinuxClock().wallNanoseconds / 100 + 0x01b2_1dd2_1381_4000
-    var bytes = try BinaryFunctions.random(16)
+    var bytes = SystemRandomness.bytes(16)
     for (place, shift) in [24, 16, 8, 0, 40, 32, 56, 48].enumerated() {
       bytes[place] = UInt8(truncatingIfNeeded: steps >> UInt64(shift))
     }
