@@ -127,3 +127,12 @@ SELECT count(c) FROM meter m LEFT JOIN (SELECT value, count(*) c FROM meter_read
 
 -- 41 a page of groups of groups
 SELECT meter, max(s) FROM (SELECT meter, value, sum(id) s FROM meter_reading GROUP BY 1, 2) x GROUP BY 1 ORDER BY 1 LIMIT 10;
+
+-- 42 a page of groups and their totals
+SELECT shop, buyer, sum(total) FROM shop_purchase GROUP BY ROLLUP (1, 2) ORDER BY 1, 2 LIMIT 20;
+
+-- 43 one tenant's part of a report with totals
+SELECT * FROM (SELECT shop, city, sum(total) FROM shop_purchase GROUP BY ROLLUP (1, 2)) x WHERE shop = 3 ORDER BY 3 DESC, 2 LIMIT 5;
+
+-- 44 the newest of two kinds, each once
+SELECT id, made FROM meter_reading WHERE value < 100 UNION SELECT id, made FROM meter_reading WHERE meter % 7 = 0 ORDER BY made DESC LIMIT 20;

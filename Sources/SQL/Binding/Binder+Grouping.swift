@@ -21,10 +21,21 @@ extension Binder {
     return plan
   }
 
+  /// Nil unless it tells all rows of the scan apart: children may have their parent's keys again.
+  func primaryKey(of scan: TableScan) -> SlotSet? {
+    guard scan.table.searchablePrimary?.refusesDuplicates == true else { return nil }
+    if !scan.isOnly, let family = catalog.family(of: scan.table), !scan.table.isPartitioned || !family.sharesPrimaryKey
+    {
+      return nil
+    }
+    let key = SlotSet(scan.table.primaryKeyColumns.map { scan.base + $0 - 1 })
+    return key.isEmpty ? nil : key
+  }
+
   /// A table's columns depend on its primary key: once that is grouped by, they may be used (PostgreSQL since 9.1).
   ///
-  /// - Returns: what stands for those whose values cannot be compared, and so are no keys: the first value of the group, in
-  ///   the column's own slot.
+  /// - Returns: what stands for those that are no keys, since their values cannot be compared or may differ after all: the first
+  ///   value of the group, in the column's own slot.
   private func addDependentKeys(_ input: LogicalPlan, _ parts: inout SelectParts) -> [AggregateItem] {
     guard !parts.keys.isEmpty, let first = parts.sets.first else { return [] }
     // Of several grouping sets what is in all of them.
@@ -37,16 +48,20 @@ extension Binder {
     if let having = parts.having { collectSlots(having, &used) }
     var added: [GroupKey] = []
     var firsts: [AggregateItem] = []
+    // A subquery's totals have a key again, with nulls beside it.
+    var totalled = SlotSet()
     input.forEachNode { node in
+      if case .aggregate(let below) = node, below.sets.count > 1 { totalled.formUnion(below.keys.map(\.slot)) }
       guard case .scan(let scan) = node else { return }
       let primary = scan.table.primaryKeyColumns
       guard !primary.isEmpty, primary.allSatisfy({ grouped.contains(scan.base + $0 - 1) }) else { return }
+      let isUnique = primaryKey(of: scan)?.isDisjoint(with: totalled) == true
       for column in scan.table.live {
         let slot = scan.slot(column)
         guard used.contains(slot), !keys.contains(slot) else { continue }
         keysUsed.insert(scan.table.id)
         let value = TypedExpression.column(slot, column.type)
-        if ValueOrder(column.type.id) != nil {
+        if isUnique, ValueOrder(column.type.id) != nil {
           added.append(GroupKey(expression: value, slot: slot))
         } else {
           firsts.append(AggregateItem(call: AggregateCall(.first(column.type.id), [value]), slot: slot))
@@ -81,17 +96,29 @@ extension Binder {
     for index in parts.order.indices { parts.order[index].expression = rewrite(parts.order[index].expression) }
     for index in parts.distinctOn.indices { parts.distinctOn[index] = rewrite(parts.distinctOn[index]) }
     for index in parts.setCalls.indices { parts.setCalls[index].call.rewrite(rewrite) }
+    // A key is computed for the sort, and again to find where it changes.
+    var drawn: [(slot: FrameSlot, expression: TypedExpression)] = []
+    func steady(_ key: TypedExpression) -> TypedExpression {
+      guard key.callsVolatile else { return key }
+      if let known = drawn.first(where: { $0.expression.isSame(as: key) }) { return .column(known.slot, key.type) }
+      drawn.append((newSlot(key.type), key))
+      return .column(drawn[drawn.count - 1].slot, key.type)
+    }
     // Those that sort alike come together, at the place of the last of them.
     var sorts: [[WindowNode]] = []
     for (window, items) in zip(parts.windows, items) where !items.isEmpty {
       try deepen()
       try meter.spend(16 * sorts.count)
-      let node = WindowNode(
-        input: .oneRow, partition: window.partition, order: window.order, frame: window.frame, items: items)
+      var node = WindowNode(
+        input: .oneRow, partition: window.partition.map(steady), order: window.order, frame: window.frame, items: items)
+      // The ends of a RANGE are computed of the key as it is written.
+      for place in node.order.indices where window.frame.key == nil {
+        node.order[place].expression = steady(node.order[place].expression)
+      }
       let alike = sorts.firstIndex { $0[0].hasKeys(of: node) }.map { sorts.remove(at: $0) }
       sorts.append((alike ?? []) + [node])
     }
-    var plan = input
+    var plan = drawn.isEmpty ? input : .project(input, drawn)
     for var node in sorts.joined() {
       node.input = plan
       plan = .window(node)

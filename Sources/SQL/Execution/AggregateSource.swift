@@ -2,7 +2,7 @@ internal import Platform
 internal import Syntax
 internal import Values
 
-// Grouping: by a hash table, or along an input in which equal keys come together.
+// Grouping: by a hash table, or one group at a time (SortedGroupsSource.swift).
 //
 // A group is a row of the key store (its keys, and with several grouping sets the set's number) and a block of states,
 // one for each aggregate, 16-byte aligned, in chunks that never move. DISTINCT and ORDER BY inside an aggregate keep the
@@ -24,8 +24,6 @@ final class AggregateSource: EvaluatingSource {
   /// Those that tell groups apart.
   private let decidingKeys: Range<Int>
   private let keySlots: [FrameSlot]
-  /// The slots of the input in which a group's row lies, too.
-  private let sharedSlots: [FrameSlot]
   private let runners: [AggregateRunner]
   let steps: UnsafeMutableBufferPointer<AggregateStep>
   /// The slots of the keys that are plain columns.
@@ -54,8 +52,6 @@ final class AggregateSource: EvaluatingSource {
   private var level = 0
   private lazy var spilledRow = ValueBuffer(node.saved.count + 1)
   private var report = (batches: 0, disk: UInt64(0), memory: 0)
-  /// Sorted: whether the input's next row is in the frame already.
-  private var hasPending = false
   @exclusivity(unchecked) private var counter = 0
   /// What states may take before limits are looked at again.
   @exclusivity(unchecked) private var nextCheckBytes = 1 << 20
@@ -70,7 +66,6 @@ final class AggregateSource: EvaluatingSource {
     keyOrders = node.keys.map { ValueOrder($0.expression.type.id)! }
     decidingKeys = 0..<node.keys.count - node.dependentKeyCount
     keySlots = node.keys.map(\.slot)
-    sharedSlots = keySlots + node.aggregates.map(\.slot).filter(node.saved.contains)
     var runners: [AggregateRunner] = []
     var adding: [AggregateRunner] = []
     var offset = 0
@@ -106,7 +101,6 @@ final class AggregateSource: EvaluatingSource {
     refresh()
     reset()
     isFilled = false
-    hasPending = false
     emitted = 0
     spill = nil
     parts = []
@@ -417,10 +411,32 @@ final class AggregateSource: EvaluatingSource {
     unsafe try keys.evaluate(frame, &context, into: keyValues)
   }
 
+  // MARK: One group at a time
+
+  /// Forgets the group before, and takes the keys of the row in the frame.
+  func beginOnlyGroup(hasRow: Bool = true) throws(SQLError) {
+    arena.reset()
+    if hasRow { try evaluateKeys() }
+    reset()
+    _ = try addGroup(0)
+  }
+
+  @inline(__always)
+  func isOfOnlyGroup() throws(SQLError) -> Bool {
+    arena.reset()
+    try evaluateKeys()
+    return isEqual(0, 0)
+  }
+
+  @inline(__always)
+  func addToOnlyGroup() throws(SQLError) {
+    try take()
+    try accumulate(0)
+  }
+
   // MARK: Running
 
   override func next() throws(SQLError) -> Bool {
-    if strategy == .sorted { return try nextSorted() }
     if !isFilled { try fill() }
     while emitted >= states.count {
       guard try nextPart() else { return false }
@@ -504,41 +520,7 @@ final class AggregateSource: EvaluatingSource {
     }
   }
 
-  private func nextSorted() throws(SQLError) -> Bool {
-    if hasPending {
-      pendingStore.load(0, frame, sharedSlots)
-    } else {
-      guard !isFilled, try input.next() else { return false }
-    }
-    arena.reset()
-    try evaluateKeys()
-    reset()
-    let group = try addGroup(0)
-    try accumulate(group)
-    hasPending = false
-    while try input.next() {
-      try take()
-      try evaluateKeys()
-      if !isEqual(group, 0) {
-        hasPending = true
-        break
-      }
-      try accumulate(group)
-    }
-    if !hasPending {
-      isFilled = true
-      try emit(group)
-      return true
-    }
-    // The next group's first row is in the frame: what is emitted now goes over some of its slots.
-    pendingStore.removeAll()
-    pendingStore.append(frame, sharedSlots)
-    try emit(group)
-    return true
-  }
-  private lazy var pendingStore = RowStore(width: sharedSlots.count, limitBytes: .max)
-
-  private func emit(_ group: Int) throws(SQLError) {
+  func emit(_ group: Int) throws(SQLError) {
     arena.reset()
     // An array or a text is put together from its state beside it.
     try StatementMemory.require(stateArena.reservedBytes)

@@ -42,7 +42,7 @@ internal import Values
   init(_ call: AggregateCall) throws(SQLError) {
     var kept = call.aggregatedArguments
     argumentCount = kept.count
-    let orderColumns = call.orderBy.map { key in
+    var orderColumns = call.orderBy.map { key in
       // WITHIN GROUP names its argument and its key at once.
       if call.function.kind == .orderedSet { return 0 }
       if let column = kept.firstIndex(where: { $0.isSame(as: key.expression) }) { return column }
@@ -57,7 +57,15 @@ internal import Values
     if refusesDuplicates, let type = call.arguments.map(\.type).first(where: { ValueOrder($0.id) == nil }) {
       throw SQLError(.undefinedFunction, "could not identify an equality operator for type \(type.description)")
     }
-    let keys = refusesDuplicates ? call.arguments.map { SortKey($0) } : call.orderBy
+    var keys = refusesDuplicates ? call.arguments.map { SortKey($0) } : call.orderBy
+    // Rows that are equal in the order may still differ.
+    for (column, argument) in call.arguments.enumerated()
+    where call.isDistinct && !call.orderBy.isEmpty && !orderColumns.contains(column) && argument.constantValue == nil
+      && ValueOrder(argument.type.id) != nil
+    {
+      keys.append(SortKey(argument))
+      orderColumns.append(column)
+    }
     orders = ([SortKey(.column(0, .int8))] + keys).map { KeyOrder($0) }
     columns = [groupColumn] + (refusesDuplicates ? Array(kept.indices) : orderColumns)
     row = ValueBuffer(groupColumn + 1)

@@ -165,7 +165,7 @@ final class ExecutionState: EvaluationHost {
   @exclusivity(unchecked) var base: EvaluationContext
   @safe @exclusivity(unchecked) private(set) var subplans: [SubplanRunner] = []
   @safe @exclusivity(unchecked) private(set) var commons: [CommonTable] = []
-  @exclusivity(unchecked) var working: [Int: KeptRows] = [:]
+  @safe @exclusivity(unchecked) private var lastRounds: [(recursion: Int, round: LastRound)] = []
   /// Whether a WITH query changes rows.
   @exclusivity(unchecked) private(set) var hasModifyingParts = false
   /// Where parts of the statement change rows: the keys of the rows that were changed. A row is changed by one part, once.
@@ -239,7 +239,7 @@ final class ExecutionState: EvaluationHost {
     unsafe base.statementTime = session.statementStart
     for subplan in subplans { subplan.forget() }
     for common in commons { common.forget() }
-    if unsafe !working.isEmpty { unsafe working = [:] }
+    for place in lastRounds.indices { lastRounds[place].round.rows = nil }
     if unsafe hasModifyingParts { unsafe touched?.removeAll() }
   }
 
@@ -247,6 +247,14 @@ final class ExecutionState: EvaluationHost {
   func isBegun(_ session: SQLSession) -> Bool {
     unsafe transaction === session.transaction && settingsGeneration == session.settings.generation
       && base.format.now == session.transactionStart && base.statementTime == session.statementStart
+  }
+
+  /// What the operators of one recursion share.
+  func lastRound(of recursion: Int) -> LastRound {
+    if let known = lastRounds.first(where: { $0.recursion == recursion }) { return known.round }
+    let round = LastRound()
+    lastRounds.append((recursion, round))
+    return round
   }
 
   /// - Parameter spare: those of an earlier execution, as wide.

@@ -61,7 +61,7 @@ final class ModificationRunner {
   init(_ planned: PlannedModification, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
     unsafe owningState = state
-    isJoined = ModificationRunner.isJoined(planned.source)
+    isJoined = planned.source.isJoined
     state.takesLocks = true
     let bound = planned.bound
     members = try state.services.members(of: bound.table)
@@ -130,6 +130,10 @@ final class ModificationRunner {
     conflicts = conflict.map(ConflictFinder.init)
     updatePlaces = clauses?.updatePlaces ?? update?.assignments.map(\.place) ?? []
     updateValues = try state.compile(update?.assignments.map(\.value) ?? [], rows: rows)
+    let isInsert = kind == .insert
+    sourceRow =
+      isJoined && !isInsert && !planned.mustMaterialize
+      ? InputRow(state.frame, bound.table.columns.map { bound.base + $0.place } + [bound.keySlot]) : nil
     assignedKeys = kind == .update ? bound.table.keyPlaces.filter(updatePlaces.contains) : []
   }
 
@@ -178,10 +182,14 @@ final class ModificationRunner {
     while try source.next() {
       if planned.mustMaterialize {
         try postpone()
-      } else if try change() {
+        continue
+      }
+      sourceRow?.keep()
+      if try change() {
         count += 1
         unsafe try give(row)
       }
+      sourceRow?.restore()
     }
     isReading = false
     if let found = postponed {
@@ -554,6 +562,7 @@ final class ModificationRunner {
       try loadWhole()
       return true
     }
+    guard !isChangedAlready else { return false }
     isReread = true
     return try readAgain(lockStrength) && takeRow()
   }
@@ -607,14 +616,8 @@ final class ModificationRunner {
   var lockedRow: [UInt8]?
   /// Whether the same row may come more than once.
   private let isJoined: Bool
-
-  private static func isJoined(_ source: PlanNode) -> Bool {
-    switch source.kind {
-    case .scan, .members: return false
-    case .filter(let inner, _), .gate(let inner, _), .project(let inner, _): return isJoined(inner)
-    default: return true
-    }
-  }
+  /// The target's row as the source has given it: its next partner is tested with that, not with what was written.
+  private let sourceRow: InputRow?
 
   private func update() throws(SQLError) -> Bool {
     if !assignedKeys.isEmpty { return try updateKeys() }
@@ -627,6 +630,7 @@ final class ModificationRunner {
   /// Object mappers assign every column, mostly what it has. The values come first: to wait for the stronger lock while holding the
   /// weaker one would be a deadlock with whoever refers to the row and goes on to update it.
   private func updateKeys() throws(SQLError) -> Bool {
+    if isJoined, visited.contains(state.frame[planned.bound.keySlot].bytes) { return false }
     try compute(updatePlaces, updateValues)
     let isKept = assignedKeys.allSatisfy { assigned[$0].isIdentical(to: state.frame[base + $0]) }
     isReread = false

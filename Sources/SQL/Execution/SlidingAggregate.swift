@@ -110,8 +110,9 @@ final class SlidingAggregate {
       let behind = unsafe suffixes.count == 0 ? newer : suffixes[suffixes.count - 1]
       let state = unsafe suffixes[suffixes.add()]
       unsafe clear(state)
-      try unsafe combine(state, behind, &context)
+      // In the order of the rows, which chooses among equal extremes.
       try unsafe add(row, state, &context)
+      try unsafe combine(state, behind, &context)
       row -= 1
     }
     unsafe clear(newer)

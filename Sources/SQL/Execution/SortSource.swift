@@ -71,6 +71,7 @@ final class SortSource: EvaluatingSource {
   private let store: RowStore
   /// The row that ended the part.
   private let waiting: RowStore
+  private let inputRow: InputRow?
   private var order: [Int32] = []
   private var position = 0
   private var runs: SpilledRuns?
@@ -90,6 +91,7 @@ final class SortSource: EvaluatingSource {
     layout = try SortLayout(keys, state, saved: saved)
     store = RowStore(width: layout.computedCount + saved.count, limitBytes: state.services.workMemoryBytes)
     waiting = RowStore(width: store.width, limitBytes: .max)
+    inputRow = presorted > 0 ? InputRow(state.frame, saved) : nil
     super.init(state)
   }
   override func open() throws(SQLError) {
@@ -110,7 +112,7 @@ final class SortSource: EvaluatingSource {
     store.removeAll()
     (order, position, runs) = ([], 0, nil)
     if waiting.count > 0 {
-      waiting.load(0, frame, saved, from: layout.computedCount)
+      inputRow?.restore()
       move(0, of: waiting, to: store)
     }
     isOver = true
@@ -122,6 +124,7 @@ final class SortSource: EvaluatingSource {
         waiting.removeAll()
         move(store.count - 1, of: store, to: waiting)
         store.dropLast()
+        inputRow?.keep()
         isOver = false
         break
       }

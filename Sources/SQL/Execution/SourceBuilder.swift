@@ -96,6 +96,8 @@ struct SourceBuilder {
         state, try source(of: input), slots, isSteady: input.isSteady, renewsItself: !isUnderJoin)
     case .memoize(let input, let plan): return MemoizeSource(state, try source(of: input), plan)
     case .thinning(let input, let slots): return ThinningSource(state, try source(of: input), slots)
+    case .aggregate(let aggregate, let input, .sorted):
+      return try SortedGroupsSource(state, aggregate, try source(of: input))
     case .aggregate(let aggregate, let input, let strategy):
       return try AggregateSource(state, aggregate, try source(of: input), strategy)
     case .window(let window, let input, let saved):

@@ -46,8 +46,6 @@ final class WindowSource: EvaluatingSource {
   private let partition: KeyRun
   private let order: KeyRun
   private let calls: [Call]
-  /// What a kept row begins with.
-  private let callColumns: [CompiledExpression]
   private let startOffset: CompiledExpression?
   private let endOffset: CompiledExpression?
   /// RANGE with an offset: key, begin and end of a row's frame, in three columns from `rangeColumn` on.
@@ -72,8 +70,7 @@ final class WindowSource: EvaluatingSource {
   private var isWhole = true
   private var hasPending = false
   private var isAtEnd = false
-  /// The input's last row. Parts of the next one may still lie in it, so two stores take turns.
-  private var pending: (row: RowStore, before: RowStore)
+  private let pending: InputRow
   private let stateMemory: UnsafeMutableRawPointer
   private var running: [(start: Int, end: Int)] = []
   private let stateArena = Arena(initialBytes: 1024)
@@ -95,7 +92,6 @@ final class WindowSource: EvaluatingSource {
       calls.append(call)
     }
     self.calls = calls
-    callColumns = calls.flatMap { $0.arguments + ($0.filter.map { [$0] } ?? []) }
     rangeColumn = column
     if window.frame.key != nil { column += 3 }
     firstSaved = column
@@ -129,7 +125,7 @@ final class WindowSource: EvaluatingSource {
     }
     // The row, both ends of its frame, which may lie between two chunks, and wherever each call looks.
     store.placeCount = 5 + calls.count
-    pending = (RowStore(width: saved.count, limitBytes: .max), RowStore(width: saved.count, limitBytes: .max))
+    pending = InputRow(state.frame, saved)
     unsafe stateMemory = .allocate(byteCount: max(bytes, 16), alignment: 16)
     super.init(state)
     unsafe context.stateArena = stateArena
@@ -171,7 +167,9 @@ final class WindowSource: EvaluatingSource {
       groupStarts.append(start)
     }
     try store.addRow()
-    for column in callColumns.indices { unsafe store.set(column, try callColumns.value(column, frame, &context)) }
+    for number in calls.indices {
+      unsafe try Uncounted(calls[number]).use { (call) throws(SQLError) in try keepArguments(of: call) }
+    }
     for index in range.indices {
       unsafe store.set(rangeColumn + index, try range[index].uncounted?.value(frame, &context) ?? .null)
     }
@@ -181,13 +179,27 @@ final class WindowSource: EvaluatingSource {
     return true
   }
 
+  /// The filter comes first: it may be there to keep the arguments from failing.
+  @inline(__always)
+  private func keepArguments(of call: Call) throws(SQLError) {
+    var counts = true
+    if let filter = unsafe call.filter.uncounted {
+      counts = unsafe try filter.value(frame, &context).isTrue
+      store.set(call.firstColumn + call.arguments.count, Value(counts))
+    }
+    for place in call.arguments.indices {
+      let value = counts ? unsafe try call.arguments.value(place, frame, &context) : .null
+      store.set(call.firstColumn + place, value)
+    }
+  }
+
   private func readPartition() throws(SQLError) -> Bool {
     store.removeAll()
     groupStarts.removeAll(keepingCapacity: true)
     order.reset()
     (row, peers, group, lastRange) = (0, 0..<0, -1, (0, 0))
     if hasPending {
-      pending.row.load(0, frame, saved)
+      pending.restore()
       hasPending = false
       _ = try add()
     }
@@ -247,25 +259,18 @@ final class WindowSource: EvaluatingSource {
     while !isAtEnd {
       guard store.count < count else {
         isWhole = false
-        return keepInputRow()
+        return pending.keep()
       }
       guard try input.next() else {
         isAtEnd = true
         break
       }
       if !(try add()) {
-        keepInputRow()
+        pending.keep()
         hasPending = true
         break
       }
     }
-  }
-
-  private func keepInputRow() {
-    pending = (pending.before, pending.row)
-    pending.row.removeAll()
-    pending.row.append(frame, saved)
-    pending.row.load(0, frame, saved)
   }
 
   private func start(ofGroup number: Int) -> Int {
@@ -347,7 +352,7 @@ final class WindowSource: EvaluatingSource {
   override func next() throws(SQLError) -> Bool {
     if row >= settled, !isWhole {
       // The input goes on from the row that it gave last.
-      pending.row.load(0, frame, saved)
+      pending.restore()
       forgetPassed()
       try readPiece()
     }

@@ -11,6 +11,8 @@ final class TableFamily: Sendable {
   /// The others, the table itself among them if it is partitioned.
   let partitioned: [TableDescriptor]
   let hasTriggers: Bool
+  /// Whether each of them has the table's primary key, which `ALTER TABLE ONLY` does not give them.
+  let sharesPrimaryKey: Bool
   /// The table's columns, by place, by which any of them is partitioned; nil where an expression is.
   private let partitioningPlaces: Set<Int>?
 
@@ -21,6 +23,11 @@ final class TableFamily: Sendable {
     byStorage = Dictionary(members.map { ($0.storage.rawValue, $0) }, uniquingKeysWith: { first, _ in first })
     byID = Dictionary(uniqueKeysWithValues: members.map { ($0.id, $0) })
     hasTriggers = all.contains { catalog.triggers[$0.id] != nil }
+    let key = Set(table.primaryKeyColumns.map { table.column($0).name })
+    sharesPrimaryKey = members.allSatisfy { member in
+      member.searchablePrimary?.refusesDuplicates == true
+        && member.primaryKeyColumns.allSatisfy { key.contains(member.column($0).name) }
+    }
     let parts = partitioned.flatMap { other in
       (other.partitionKey?.parts ?? []).map { (column: $0.column, table: other) }
     }

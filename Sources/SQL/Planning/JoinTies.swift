@@ -16,7 +16,7 @@ struct JoinTies {
       let own = planner.fixedColumns(of: leaf.slots, by: leaf.filters) { cluster.relations(planner.slots($0)) == 0 }
       // Behind a left join they may be null instead.
       if leaf.kind == .inner { fixed.formUnion(own) }
-      guard case .scan(let scan) = leaf.plan, let key = planner.primaryKey(of: scan) else { continue }
+      guard case .scan(let scan) = leaf.plan, let key = planner.binder.primaryKey(of: scan) else { continue }
       rules.append((key, leaf.slots))
       guard leaf.kind == .left, !leaf.isLateral, !leaf.filters.contains(where: \.callsVolatile) else { continue }
       // Of equal values, as 1.0 and 1.00, anything but an equality may make different things.
@@ -64,14 +64,5 @@ extension Planner {
       add(b, a)
     }
     return found
-  }
-
-  /// Nil unless it tells all rows of the scan apart: children may have their parent's keys again.
-  func primaryKey(of scan: TableScan) -> SlotSet? {
-    guard scan.isOnly || scan.table.isPartitioned || !binder.catalog.hasMembers(scan.table),
-      scan.table.searchablePrimary?.refusesDuplicates == true
-    else { return nil }
-    let key = SlotSet(scan.table.primaryKeyColumns.map { scan.base + $0 - 1 })
-    return key.isEmpty ? nil : key
   }
 }

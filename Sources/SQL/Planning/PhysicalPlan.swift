@@ -326,6 +326,17 @@ extension PhysicalOperator {
 }
 
 extension PlanNode {
+  /// Whether a table's row may come out more than once.
+  var isJoined: Bool {
+    switch kind {
+    case .scan: false
+    // A member may be read once for each arm of an OR.
+    case .members(let members): members.parts.contains(where: \.plan.isJoined)
+    case .filter(let input, _), .gate(let input, _), .project(let input, _): input.isJoined
+    default: true
+    }
+  }
+
   /// Calls `body` with the node and all below it.
   func visit(_ body: (PlanNode) -> Void) {
     body(self)

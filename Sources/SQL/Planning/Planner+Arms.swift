@@ -94,13 +94,15 @@ extension Planner {
       }
       guard mayHelp else { continue }
       triesLeft -= 1
-      best = scans(of: arms, areGuards: isGuard, scan, needed, rest, toBeat: toBeat, isNested: isNested) ?? best
+      let among = isGuard ? nil : place - scan.guards.count
+      best = scans(of: arms, at: among, scan, needed, rest, toBeat: toBeat, isNested: isNested) ?? best
     }
     return best
   }
 
+  /// - Parameter written: where their OR stood in `rest`, whose later conditions it may keep from failing; nil of a guard.
   private func scans(
-    of arms: [TypedExpression], areGuards: Bool, _ scan: TableScan, _ needed: SlotSet, _ rest: [TypedExpression],
+    of arms: [TypedExpression], at written: Int?, _ scan: TableScan, _ needed: SlotSet, _ rest: [TypedExpression],
     toBeat: Double,
     isNested: Bool
   ) -> PlanNode? {
@@ -117,8 +119,13 @@ extension Planner {
     for (place, own) in arms.lazy.map(\.conjuncts).enumerated() {
       let others = isByKeys ? [] : arms[..<place].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
       var (scan, filters) = (scan, rest)
-      let first = areGuards ? 0 : scan.guards.count + rest.count
-      if areGuards { scan.guards = own + others + scan.guards } else { filters += own + others }
+      // An arm may fail of the rows that those before it take.
+      let first = others.count + (written.map { scan.guards.count + $0 } ?? 0)
+      if let written {
+        filters.insert(contentsOf: others + own, at: written)
+      } else {
+        scan.guards = others + own + scan.guards
+      }
       var node = self.scan(scan, needed: needed, filters: filters, wanted: [], limit: nil)
       let inner = first..<first + (isNested ? 0 : own.count)
       if let several = byArms(scan, needed, filters, among: inner, toBeat: node.cost, isNested: true) {

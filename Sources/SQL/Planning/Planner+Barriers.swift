@@ -34,6 +34,16 @@ extension Planner {
 extension TypedExpression {
   var mayFail: Bool { contains { !$0.isLeakproofStep } }
 
+  /// Whether this step, its operands aside, at most compares values in their own order: it makes the same of equal ones, as a cast
+  /// of 1.0 and 1.00 to text does not.
+  var onlyCompares: Bool {
+    switch node {
+    case .cast(let inner, .relabel): ValueOrder(inner.type.id) == ValueOrder(type.id)
+    case .isDistinct: true
+    default: isLeakproofStep || anyComparison != nil
+    }
+  }
+
   /// Whether this step, its operands aside, neither fails nor does anything, whatever the values.
   var isLeakproofStep: Bool {
     switch node {

@@ -24,37 +24,41 @@ extension Planner {
       let node = plan(right, needed: needed, filters: filters)
       return isLookup(node) ? node : nil
     case .filter(let input, let condition) where !condition.callsVolatile:
-      return lookup(input, needed: needed, filters: filters + parts(of: condition))
+      var all = filters
+      all.add(inner: parts(of: condition))
+      return lookup(input, needed: needed, filters: all)
     case .project(let input, let items):
       let own = Dictionary(items.map { ($0.slot, $0.expression) }, uniquingKeysWith: { a, _ in a })
       guard filters.allSatisfy({ canReplace(own, in: $0) }) else { return nil }
       let substituted = filters.map { substitute($0, own) }
+      let kept = items.filter { needed.contains($0.slot) }
       guard !items.contains(where: { $0.expression.callsVolatile }),
-        let inner = lookup(
-          input, needed: needed.union(slots(items.map(\.expression))), filters: substituted)
+        let inner = lookup(input, needed: needed.union(slots(kept.map(\.expression))), filters: substituted)
       else { return nil }
+      guard !kept.isEmpty else { return inner }
       return PlanNode(
-        .project(inner, items), rows: inner.rows, startup: inner.startup, cost: inner.cost + inner.rows * Cost.test)
+        .project(inner, kept), rows: inner.rows, startup: inner.startup, cost: inner.cost + inner.rows * Cost.test)
     case .common(let id, let slots, _):
       guard !StackGuard.isLow else { return nil }
       return inlined(id, slots).flatMap { lookup($0, needed: needed, filters: filters) }
     case .setOperation(let operation) where operation.kind == .union && operation.all:
-      return lookup(operation, filters: filters)
+      return lookup(operation, needed: needed, filters: filters)
     default: return nil
     }
   }
 
   /// In each part of a UNION ALL.
-  private func lookup(_ operation: SetOperationNode, filters: [TypedExpression]) -> PlanNode? {
+  private func lookup(_ operation: SetOperationNode, needed: SlotSet, filters: [TypedExpression]) -> PlanNode? {
     var found: [(plan: PlanNode, columns: [TypedExpression])] = []
     for part in parts(of: operation) {
       let map = Dictionary(zip(operation.slots, part.columns), uniquingKeysWith: { a, _ in a })
       guard filters.allSatisfy({ canReplace(map, in: $0) }) else { return nil }
       let own = filters.map { substitute($0, map) }
+      let columns = zip(operation.slots, part.columns).map { needed.contains($0) ? $1 : .constant(.null, $1.type) }
       guard !part.columns.contains(where: \.callsVolatile),
-        let node = lookup(part.plan, needed: slots(part.columns), filters: own)
+        let node = lookup(part.plan, needed: slots(columns), filters: own)
       else { return nil }
-      found.append((node, part.columns))
+      found.append((node, columns))
     }
     return PlanNode(
       .append(found, slots: operation.slots), rows: found.reduce(0) { $0 + $1.plan.rows },
@@ -116,5 +120,12 @@ extension Planner {
     defer { lookupDepth -= 1 }
     let node = plan(right, needed: needed, filters: filters)
     return node.cost < whole / 4 ? node : nil
+  }
+
+  /// Whether a condition may be asked of `rows` before equal ones are put together. That of a join is written for the groups: it
+  /// must neither tell their rows apart, nor fail of those that HAVING drops.
+  func mayPrecedeGroups(_ condition: TypedExpression, of rows: SlotSet) -> Bool {
+    lookupDepth == 0 || slots(condition).isSubset(of: rows)
+      || !condition.contains { !$0.onlyCompares && !slots($0).isDisjoint(with: rows) }
   }
 }

@@ -216,8 +216,9 @@ extension Planner {
     }
   }
   private func isConstant(_ path: AccessPath) -> Bool {
-    path.equal.allSatisfy { isConstant($0) } && path.otherEnds.allSatisfy { isConstant($0.bound.expression) }
-      && [path.lower, path.upper].allSatisfy { $0.map { isConstant($0.expression) } ?? true }
+    let ends = [path.lower, path.upper].compactMap { $0 } + path.otherEnds.map(\.bound)
+    return path.equal.allSatisfy { isConstant($0) }
+      && ends.allSatisfy { ([$0.expression] + $0.further).allSatisfy { isConstant($0) } }
   }
 
   /// The path without what is known only when the statement runs.
@@ -225,9 +226,14 @@ extension Planner {
     var part = path
     part.equal = Array(path.equal.prefix { isConstant($0) })
     let isWhole = part.equal.count == path.equal.count
-    if !isWhole || !(path.lower.map { isConstant($0.expression) } ?? true) { part.lower = nil }
-    if !isWhole || !(path.upper.map { isConstant($0.expression) } ?? true) { part.upper = nil }
-    part.otherEnds = path.otherEnds.filter { isWhole && isConstant($0.bound.expression) }
+    func known(_ end: RangeBound?) -> RangeBound? {
+      guard var end, isWhole, isConstant(end.expression) else { return nil }
+      // The end of a compared row is inclusive, so fewer fields only widen it.
+      end.further = Array(end.further.prefix { isConstant($0) })
+      return end
+    }
+    (part.lower, part.upper) = (known(path.lower), known(path.upper))
+    part.otherEnds = path.otherEnds.compactMap { other in known(other.bound).map { ($0, other.isLower) } }
     return part
   }
 

@@ -143,12 +143,14 @@ extension Planner {
     node.aggregates = aggregate.aggregates.filter {
       used.contains($0.slot) || TypedExpression(.aggregate($0.call), .void).callsVolatile
     }
+    node.dropSets(failing: filters)
+    let common = node.commonKeys
     let keySlots = SlotSet(
-      node.keys.filter { $0.expression.columnSlot == $0.slot || isMovable($0.expression) }.map(\.slot))
+      common.filter { $0.expression.columnSlot == $0.slot || isMovable($0.expression) }.map(\.slot))
     let computed = Dictionary(
       node.keys.filter { $0.expression.columnSlot != $0.slot }.map { ($0.slot, $0.expression) },
       uniquingKeysWith: { a, _ in a })
-    let canPush = node.sets.count == 1 && !node.keys.isEmpty
+    let canPush = !common.isEmpty
     let input = SlotSet(node.keys.map(\.slot)).union(node.input.slots)
     let own = SlotSet(node.aggregates.map(\.slot) + node.groupings.map(\.slot))
     let (ofKeys, above) = split(
@@ -156,7 +158,7 @@ extension Planner {
       acrossRows: { filter in
         let used = slots(filter)
         return canPush && used.isDisjoint(with: own) && used.intersection(input).isSubset(of: keySlots) && !used.isEmpty
-          && canReplace(computed, in: filter)
+          && canReplace(computed, in: filter) && mayPrecedeGroups(filter, of: input)
       })
     let below = ofKeys.map { substitute($0, computed) }
     var inner = slots(node.keys.map(\.expression))
@@ -171,8 +173,11 @@ extension Planner {
       guard let key = node.keys.first(where: { $0.slot == want.expression.columnSlot }) else { return want }
       return SortKey(key.expression, descending: want.descending, nullsFirst: want.nullsFirst)
     }
+    // All groups of several sets are quicker made of one another.
+    let nested = limit == nil ? nil : NestedSets(node)
     var child = grouped(
-      telling(node.input, FirstRows(node), filters: below), node.sets.count == 1 ? node.keys.map(\.expression) : [],
+      telling(node.input, FirstRows(node), filters: below),
+      node.sets.count == 1 ? node.keys.map(\.expression) : nested?.keys ?? [], nested,
       needed: inner.union(slots(below)),
       filters: below, wanted: order, limit: limit, above: above)
     if node.aggregates.allSatisfy(\.call.ignoresRepeats) {
@@ -186,18 +191,25 @@ extension Planner {
     node.isRepeatable = node.sets.count > 2 && node.input.isRepeatable
     node.input = .oneRow
     let keys = node.keys.map { SortKey($0.expression) }
+    let areTogether =
+      nested?.groupings.allSatisfy { isGrouped(child.order, $0) }
+      ?? (node.sets.count == 1
+        && (isGrouped(child.order, keys) || isGrouped(child.order, deciding.map { SortKey($0) })))
     let strategy: AggregateStrategy =
-      node.keys.isEmpty && node.sets.count == 1
-      ? .plain
-      : node.sets.count == 1 && (isGrouped(child.order, keys) || isGrouped(child.order, deciding.map { SortKey($0) }))
-        ? .sorted : .hashed
+      node.keys.isEmpty && node.sets.count == 1 ? .plain : areTogether && !node.keys.isEmpty ? .sorted : .hashed
+    if strategy == .sorted, let nested { node.sets = nested.sets }
     let groups = self.groups(deciding, of: child.rows)
     let cost = child.cost + child.rows * (0.4 + 0.2 * Double(node.aggregates.count))
     var result = PlanNode(
       .aggregate(node, child, strategy), rows: groups, startup: strategy == .sorted ? child.startup : cost, cost: cost,
       order: strategy == .sorted ? part(of: child.order, among: keys) : [])
-    // Above, a key is known by its own slot.
-    if case let shared = Planner.shared(result.order, order), shared > 0 { result.order = Array(wanted.prefix(shared)) }
+    // Above, a key is known by its own slot; among totals by that alone.
+    if let nested {
+      let own = wanted.prefix { want in node.keys.contains { $0.slot == want.expression.columnSlot } }
+      result.order = Array(own.prefix(Planner.shared(nested.kept(of: result.order), order)))
+    } else if case let shared = Planner.shared(result.order, order), shared > 0 {
+      result.order = Array(wanted.prefix(shared))
+    }
     return filtered(result, of: .aggregate(aggregate), having: below, by: above, needed: needed)
   }
 
@@ -210,7 +222,7 @@ extension Planner {
       switch rows {
       case .filter, .project, .join: waiting += rows.inputs
       case .scan(let scan):
-        guard let key = primaryKey(of: scan), key.isSubset(of: grouped) else { break }
+        guard let key = binder.primaryKey(of: scan), key.isSubset(of: grouped) else { break }
         dependent.formUnion(SlotSet(scan.columnSlots).subtracting(key))
       default: break
       }
@@ -225,8 +237,8 @@ extension Planner {
   ///
   /// - Parameter above: what the groups have to pass.
   private func grouped(
-    _ input: LogicalPlan, _ keys: [TypedExpression], needed: SlotSet, filters: [TypedExpression],
-    wanted: [SortKey], limit: Double?, above: [TypedExpression]
+    _ input: LogicalPlan, _ keys: [TypedExpression], _ nested: NestedSets? = nil, needed: SlotSet,
+    filters: [TypedExpression], wanted: [SortKey], limit: Double?, above: [TypedExpression]
   ) -> PlanNode {
     let plain = plan(input, needed: needed, filters: filters)
     guard let limit = limit.map({ $0 / max(selectivity(together: above), 0.1) }) else { return plain }
@@ -235,7 +247,8 @@ extension Planner {
     }
     var order: [SortKey] = []
     // Groups that are equal in these are sorted together above.
-    let first = part(of: wanted, among: keys.map { SortKey($0) })
+    var first = part(of: wanted, among: keys.map { SortKey($0) })
+    if let nested { first = nested.kept(of: first) }
     guard wanted.isEmpty || !first.isEmpty else { return plain }
     if case .sort(let below, _) = input {
       // DISTINCT ON: the order is the statement's.
@@ -252,7 +265,8 @@ extension Planner {
       return max(share(by: some.map(\.expression)), min(1, limit * peers / max(plain.rows, 1)))
     }
     func isReady(_ node: PlanNode) -> Bool {
-      Planner.satisfies(node.order, first) && isGrouped(node.order, keys.map { SortKey($0) })
+      Planner.satisfies(node.order, first)
+        && (nested?.groupings ?? [keys.map { SortKey($0) }]).allSatisfy { isGrouped(node.order, $0) }
     }
     var read = first.count < min(wanted.count, keys.count) ? share(along: first) : share(by: keys)
     var inOrder = plan(input, needed: needed, filters: filters, wanted: order, limit: plain.rows * read)
@@ -379,138 +393,6 @@ extension Planner {
         startup: child.startup, cost: child.cost + child.rows * (isSorted ? Cost.compare : Cost.hashBuild),
         order: isSorted ? child.order : []), of: .distinct(input, slots: keys), having: below, by: above, needed: needed
     )
-  }
-
-  // MARK: Set operations
-
-  func setOperation(_ operation: SetOperationNode, needed: SlotSet, filters: [TypedExpression]) -> PlanNode {
-    if operation.kind == .union {
-      let parts = parts(of: operation)
-      let isMovable = !parts.contains { $0.columns.contains(where: \.callsVolatile) }
-      let maps = parts.map { Dictionary(zip(operation.slots, $0.columns), uniquingKeysWith: { a, _ in a }) }
-      var (below, above) = ([TypedExpression](), [TypedExpression]())
-      for filter in filters {
-        let isSteady =
-          isMovable
-          || operation.all && maps.allSatisfy { map in !slots(filter).contains { map[$0]?.callsVolatile == true } }
-        if isSteady, operation.all || !filter.callsVolatile, maps.allSatisfy({ canReplace($0, in: filter) }) {
-          below.append(filter)
-        } else {
-          above.append(filter)
-        }
-      }
-      let read = needed.union(slots(above))
-      let planned = zip(parts, maps).map { part, map -> (plan: PlanNode, columns: [TypedExpression]) in
-        let (rows, pushed) = settled(part.plan, below.map { substitute($0, map) }, after: part.columns)
-        let columns = zip(operation.slots, part.columns).map { slot, column in
-          read.contains(slot) || !operation.all || !isMovable || column.hasSubplan
-            ? column : .constant(.null, column.type)
-        }
-        let node = plan(rows, needed: slots(columns).union(slots(pushed)), filters: pushed)
-        return (operation.all ? node : thinned(node, of: rows, computed: columns + pushed), columns)
-      }
-      let rows = planned.reduce(0) { $0 + $1.plan.rows }
-      let cost = planned.reduce(0) { $0 + $1.plan.cost } + rows * 0.1
-      var node = PlanNode(.append(planned, slots: operation.slots), rows: rows, cost: cost)
-      if !operation.all {
-        let keys = zip(operation.slots, operation.leftColumns).map { TypedExpression.column($0, $1.type) }
-        node = PlanNode(
-          .distinct(node, keys, saved: operation.slots, sorted: false), rows: rows * 0.5,
-          cost: cost + rows * Cost.hashBuild)
-      }
-      return filtered(node, above)
-    }
-    // Rows that are equal pass a comparison alike, so each side may leave out those that do not.
-    let shared = filters.filter {
-      $0.comparison.map { $1.isColumn && slots($2).isDisjoint(with: SlotSet(operation.slots)) && !$2.callsVolatile }
-        ?? false
-    }
-    func side(_ rows: LogicalPlan, _ columns: [TypedExpression]) -> PlanNode {
-      let map = Dictionary(zip(operation.slots, columns), uniquingKeysWith: { a, _ in a })
-      let pushed = columns.contains(where: \.callsVolatile) ? [] : shared.map { substitute($0, map) }
-      return plan(rows, needed: slots(columns), filters: pushed)
-    }
-    let left = side(operation.left, operation.leftColumns)
-    let right = side(operation.right, operation.rightColumns)
-    var node = operation
-    node.left = .oneRow
-    node.right = .oneRow
-    let result = PlanNode(
-      .setOperation(node, left, right), rows: left.rows * 0.5,
-      cost: left.cost + right.cost + (left.rows + right.rows) * Cost.hashBuild)
-    return filtered(result, filters)
-  }
-
-  /// The first rows of a UNION ALL in an order that its parts have; nil where they have none, or sorting costs less.
-  func merged(
-    _ operation: SetOperationNode, needed: SlotSet, filters: [TypedExpression], wanted: [SortKey],
-    limit: Double?,
-    otherwise plain: PlanNode
-  ) -> PlanNode? {
-    // Planned twice: not where that would double within doubles.
-    guard operation.kind == .union, operation.all, let limit, !wanted.isEmpty, case let parts = parts(of: operation),
-      parts.allSatisfy({ !$0.columns.contains(where: \.callsVolatile) }),
-      parts.allSatisfy({ isTablesAlone($0.plan) })
-        || plain.cost > 10 * Cost.leastRows && parts.allSatisfy(\.plan.isRepeatable) && spendOnReplanning()
-    else { return nil }
-    let saved = needed.union(slots(wanted.map(\.expression))).intersection(SlotSet(operation.slots))
-    var members = MembersPlan()
-    for part in parts {
-      let rows = LogicalPlan.project(part.plan, zip(operation.slots, part.columns).map { ($0, $1) })
-      members.parts.append(
-        MembersPlan.Part(plan: plan(rows, needed: saved, filters: filters, wanted: wanted, limit: limit)))
-    }
-    guard let node = merged(members, wanted, saved: saved, follows: false),
-      node.cost(of: limit) < plain.cost
-    else { return nil }
-    return node
-  }
-
-  /// What a UNION puts together: UNION ALL of UNION ALL … is one list; UNION of anything removes duplicates once, at the top.
-  func parts(of operation: SetOperationNode) -> [(plan: LogicalPlan, columns: [TypedExpression])] {
-    var parts: [(plan: LogicalPlan, columns: [TypedExpression])] = []
-    collect(operation, isDistinct: !operation.all, &parts)
-    return parts
-  }
-
-  private func collect(
-    _ operation: SetOperationNode, isDistinct: Bool, _ parts: inout [(plan: LogicalPlan, columns: [TypedExpression])]
-  ) {
-    for (side, columns) in [(operation.left, operation.leftColumns), (operation.right, operation.rightColumns)] {
-      if case .setOperation(let inner) = side, inner.kind == .union, inner.all || isDistinct,
-        columns.enumerated().allSatisfy({ $0.element.columnSlot == inner.slots[$0.offset] })
-      {
-        collect(inner, isDistinct: isDistinct, &parts)
-      } else {
-        parts.append((side, columns))
-      }
-    }
-  }
-
-  /// Whether nothing but tables is read, and joined or put one after another.
-  func isTablesAlone(_ rows: LogicalPlan, depth: Int = 0) -> Bool {
-    let isShallow = depth < 4
-    switch rows {
-    case .scan: return true
-    case .filter, .project, .join: return rows.inputs.allSatisfy { isTablesAlone($0, depth: depth) }
-    case .setOperation(let union) where union.kind == .union && union.all && isShallow:
-      return parts(of: union).allSatisfy { isTablesAlone($0.plan, depth: depth + 1) }
-    case .common(let id, let slots, _) where isShallow:
-      return inlined(id, slots).map { isTablesAlone($0, depth: depth + 1) } ?? false
-    default: return false
-    }
-  }
-
-  /// Whether nothing but one table is read, or one after another.
-  func isOneTable(_ rows: LogicalPlan) -> Bool {
-    switch rows {
-    case .scan: true
-    case .filter(let input, _), .project(let input, _): isOneTable(input)
-    case .setOperation(let union):
-      union.kind == .union && union.all && isOneTable(union.left) && isOneTable(union.right)
-    case .common(let id, let slots, _): !StackGuard.isLow && inlined(id, slots).map(isOneTable) ?? false
-    default: false
-    }
   }
 }
 

@@ -108,6 +108,7 @@ extension Planner {
       computed.contains { $0.isSame(as: part) } ? .constant(.null, part.type) : part
     }
     return slots(rest).intersection(rows).isSubset(of: SlotSet(keys.compactMap(\.columnSlot)))
+      && mayPrecedeGroups(condition, of: rows)
   }
 
   /// One node for a window that is written twice, so that its rows are kept once.

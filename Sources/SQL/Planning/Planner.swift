@@ -283,8 +283,8 @@ final class Planner {
     return places.sorted()
   }
 
-  /// Whether the source could meet what the statement writes: another scan of the table, a subquery, or a scan of an
-  /// index that the update moves rows in.
+  /// Whether the source could meet what the statement writes: another scan of the table, a subquery, a scan of an
+  /// index that the update moves rows in, or a condition that may fail of them.
   private func mustMaterialize(
     _ modification: BoundModification, _ source: PlanNode, _ setPlaces: Set<Int>
   ) -> Bool {
@@ -292,6 +292,7 @@ final class Planner {
     if case .merge = modification.kind { return true }
     if !binder.subqueries.isEmpty || !binder.commonTables.isEmpty { return true }
     if !binder.catalog.references(to: modification.table).isEmpty { return true }
+    if source.isJoined, mayFailOfOwnWrites(modification, Array(setPlaces)) { return true }
     let family = binder.catalog.family(of: modification.table)
     // Rows that go to other partitions would be met again there.
     if let family, modification.table.isPartitioned, !setPlaces.isEmpty,
@@ -322,6 +323,16 @@ final class Planner {
     }
     visit(source)
     return moves || others > 0
+  }
+
+  /// A join may find a row again that the update has written. It is passed over, but only once it has been tested.
+  private func mayFailOfOwnWrites(_ modification: BoundModification, _ setPlaces: [Int]) -> Bool {
+    guard !setPlaces.isEmpty, let conditions = modification.recheck?.conjuncts else { return false }
+    let table = modification.table
+    let read = slots(conditions.filter { $0.contains { !$0.onlyCompares } })
+    return table.live.contains {
+      read.contains(modification.base + $0.place) && table.changes($0.place + 1, whenSetting: setPlaces)
+    }
   }
 
   // MARK: Trees

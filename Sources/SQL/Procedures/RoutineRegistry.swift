@@ -356,22 +356,20 @@ enum RoutineEntry {
   }
 }
 
-/// Gives rows that are all there.
+/// Gives rows that are all there. Others may read them meanwhile, as they do a transition table.
 final class KeptIterator: SetIterator {
-  private let rows: KeptRows?
-  private let buffer: ValueBuffer
-  private var place = 0
+  private let reader: KeptReader?
+  private let width: Int
+  private var left: Range<Int>
 
   init(_ rows: KeptRows?, width: Int) {
-    self.rows = rows
-    buffer = ValueBuffer(width)
+    reader = rows.map { KeptReader($0) }
+    (self.width, left) = (width, 0..<(rows?.count ?? 0))
   }
 
   func next(_ output: UnsafeMutablePointer<Value>, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
-    guard let rows, place < rows.count else { return false }
-    try rows.load(place, into: buffer)
-    place += 1
-    for index in 0..<buffer.count { unsafe output[index] = buffer[index] }
+    guard let reader, let row = left.popFirst() else { return false }
+    for column in 0..<width { unsafe output[column] = try reader.value(row, column) }
     return true
   }
 }

@@ -513,15 +513,31 @@ package final class SQLSession {
   /// - Throws: 55006 where a statement that is not over reads or writes the table, or triggers wait with its rows: they would
   ///   go on with what the table was.
   func requireUnused(_ table: TableDescriptor, for verb: String) throws(SQLError) {
-    guard !deferredChecks.queue.contains({ $0.trigger?.triggers.table.id == table.id }) else {
-      throw SQLError(
-        SQLState(rawValue: "55006"), "cannot \(verb) \"\(table.name)\" because it has pending trigger events",
-        hint: "SET CONSTRAINTS ALL IMMEDIATE runs them.")
-    }
+    try refuseWaiting(table, for: verb) { $0.trigger?.triggers.table.id == table.id }
     guard runners.contains(where: { $0.plan.relations.contains(table.id) }) else { return }
     throw SQLError(
       SQLState(rawValue: "55006"),
       "cannot \(verb) \"\(table.name)\" because it is being used by active queries in this session")
+  }
+
+  /// - Throws: 55006 where checks of the table's constraints wait with values of these columns, which are to get other ones.
+  func requireChecked(_ columns: [Int], of table: TableDescriptor) throws(SQLError) {
+    try refuseWaiting(table, for: "ALTER TABLE") { rule in
+      switch rule.kind {
+      case .reference(let own, let key): own.id == table.id && key.columns.contains(where: columns.contains)
+      case .referenced(let own, _), .unique(let own, _):
+        own.id == table.id && table.keyPlaces.contains { columns.contains($0 + 1) }
+      case .trigger: false
+      }
+    }
+  }
+
+  private func refuseWaiting(_ table: TableDescriptor, for verb: String, _ isSuch: (CheckRule) -> Bool) throws(SQLError)
+  {
+    guard deferredChecks.queue.contains(isSuch) else { return }
+    throw SQLError(
+      SQLState(rawValue: "55006"), "cannot \(verb) \"\(table.name)\" because it has pending trigger events",
+      hint: "SET CONSTRAINTS ALL IMMEDIATE runs them.")
   }
 
   // MARK: Writers

@@ -101,7 +101,7 @@ extension FunctionRegistry {
             throw Interval.overflow()
           }
           let total = Interval(months: m, days: d, microseconds: u)
-          return (name == "sum" ? total : try total.multiplied(by: 1 / Double(s.count))).value(c.arena)
+          return (name == "sum" ? total : try total.divided(by: Double(s.count))).value(c.arena)
         })
     }
   }

@@ -87,7 +87,7 @@ extension AggregateFunction {
             microseconds: a.microseconds &+ step.microseconds
           ).value(c.arena)
         }
-        return Value(low.double + part * (high.double - low.double))
+        return part == 0 ? low : Value(low.double + part * (high.double - low.double))
       }
     }
   }

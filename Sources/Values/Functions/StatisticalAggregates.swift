@@ -62,7 +62,8 @@ struct PairMoments: BitwiseCopyable {
   var sumY = 0.0
   var squaresY = 0.0
   var products = 0.0
-  mutating func add(_ y: Double, _ x: Double) {
+  mutating func add(_ y: Double, _ x: Double) throws(SQLError) {
+    let (isFiniteX, isFiniteY) = (!sumX.isInfinite && !x.isInfinite, !sumY.isInfinite && !y.isInfinite)
     n += 1
     sumX += x
     sumY += y
@@ -73,6 +74,13 @@ struct PairMoments: BitwiseCopyable {
       squaresY += q * q * scale
       products += p * q * scale
     }
+    // Only finite numbers overflow; any other makes the squares undefined.
+    guard !(isFiniteX && (sumX.isInfinite || squaresX.isInfinite)),
+      !(isFiniteY && (sumY.isInfinite || squaresY.isInfinite)),
+      !(isFiniteX && isFiniteY && products.isInfinite)
+    else { throw DoubleArithmetic.overflow() }
+    if !x.isFinite { (squaresX, products) = (.nan, .nan) }
+    if !y.isFinite { (squaresY, products) = (.nan, .nan) }
   }
 }
 
@@ -148,7 +156,7 @@ extension FunctionRegistry {
   private mutating func pair(_ name: String, _ finish: @escaping @Sendable (PairMoments) -> Double?) {
     aggregate(
       name, [.float8, .float8], .float8, kind: .moments, start: PairMoments(),
-      { (s, a, _) throws(SQLError) in s.add(a[0].double, a[1].double) },
+      { (s, a, _) throws(SQLError) in try s.add(a[0].double, a[1].double) },
       finish: { (s, _) throws(SQLError) in s.n == 0 ? .null : finish(s).map { Value($0) } ?? .null })
   }
 }

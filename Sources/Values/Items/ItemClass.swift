@@ -77,7 +77,8 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   package func serves(_ symbol: String, _ query: TypeID) -> Bool {
     switch self {
     case .lexemes: symbol == "@@" || symbol == "@@@"
-    case .elements: ["@>", "<@", "&&", "=", "= ANY"].contains(symbol)
+    // `ltree[] @> ltree` is about ancestors.
+    case .elements: symbol == "= ANY" || ["@>", "<@", "&&", "="].contains(symbol) && SQLType(query).isArray
     case .members: ["@>", "?", "?|", "?&", "@?", "@@"].contains(symbol)
     case .paths: ["@>", "@?", "@@"].contains(symbol)
     case .trigrams: ["%", "%>", "%>>", "~~", "~~*", "~", "~*", "="].contains(symbol)

@@ -201,6 +201,22 @@ package enum TypeCategory: UInt8, Sendable {
     return Int(modifier) - 4
   }
 
+  /// Whether it has every value of `other`, in the same bytes, as far as no domain's check refuses it.
+  package func widens(_ other: SQLType, ignoresZone: Bool) -> Bool {
+    if id == other.id, modifier < 0 || modifier == other.modifier { return true }
+    switch (other.id, id) {
+    case (.text, .text), (.text, .varchar), (.varchar, .text), (.varchar, .varchar):
+      return (characterLimit ?? .max) >= (other.characterLimit ?? .max)
+    case (.numeric, .numeric):
+      guard let new = numericPrecisionAndScale else { return true }
+      return other.numericPrecisionAndScale.map { $0.scale == new.scale && $0.precision <= new.precision } ?? false
+    case (.timestamp, .timestamp), (.timestamptz, .timestamptz), (.time, .time), (.timetz, .timetz),
+      (.timestamp, .timestamptz), (.timestamptz, .timestamp):
+      return (id == other.id || ignoresZone) && (modifier < 0 || modifier >= (other.modifier < 0 ? 6 : other.modifier))
+    default: return false
+    }
+  }
+
   package var info: TypeInfo { id.info }
   package var storage: StorageClass { TypeTable.storage(of: id) }
   package var element: TypeID? { id.element }

@@ -191,7 +191,8 @@ extension DefinitionRunner {
         let missing = record.columns[place].missing.value(in: arena)
         record.columns[place].missing = Datum(try reshaping.value(missing, own, arena))
       }
-      try rewrite(table, into: record, primary: nil) { (old, new, context) throws(SQLError) in
+      try rewrite(table, into: record, primary: nil, altered: places.map { $0.place + 1 }) {
+        (old, new, context) throws(SQLError) in
         for (place, own) in places { new[place] = try reshaping.value(old[place], own, context.arena) }
       }
       try requireDistinct(try self.table(table.id).indexes)

@@ -229,11 +229,14 @@ extension DefinitionRunner {
 
   /// Writes every row of `table` anew, as `record` says and under the given primary key; all indexes are built again.
   ///
-  /// - Parameter transform: the new row of an old one; nil: the same columns.
+  /// - Parameters:
+  ///   - altered: the numbers of the old columns whose values `transform` changes.
+  ///   - transform: the new row of an old one; nil: the same columns.
   func rewrite(
-    _ table: TableDescriptor, into changed: TableRecord, primary: IndexDescriptor??,
+    _ table: TableDescriptor, into changed: TableRecord, primary: IndexDescriptor??, altered: [Int] = [],
     transform: ((ValueBuffer, ValueBuffer, inout EvaluationContext) throws(SQLError) -> Void)? = nil
   ) throws(SQLError) {
+    if !altered.isEmpty { try session.requireChecked(altered, of: table) }
     try keepOutRowLocks(of: table)
     try lockForChange(table)
     let added = postponed?.table == table.id ? postponed.take()?.columns ?? [] : []
@@ -250,8 +253,16 @@ extension DefinitionRunner {
     }
     let final = record
     let all = (newPrimary.map { [$0] } ?? []) + secondary
-    // NOT VALID says nothing of the rows that are there.
-    record.checks.removeAll { !$0.isValidated }
+    // NOT VALID says nothing of the rows that are there, and `CHECK (expires > now())` only that it held when they were written.
+    let (shape, binder) = (TableDescriptor(record, indexes: []), try session.makeBinder(checksRights: false))
+    func isNew(_ number: Int) -> Bool {
+      altered.contains(number) || number > table.columns.count || added.contains { $0.place == number - 1 }
+        || shape.column(number).generated != nil
+    }
+    record.checks.removeAll { check in
+      let read = try? binder.rowCondition(check.expression.tree, shape, .check).columnsUsed
+      return !check.isValidated || read?.contains { isNew($0 + 1) } == false
+    }
     // A check for each row would only fill the memory: see `validateKeys`.
     record.foreignKeys = []
     // The other indexes are filled behind the rows, each in its own order.

@@ -162,7 +162,8 @@ extension DefinitionRunner {
     for change in changes { record.columns[change.column.place].missing = .null }
     // The rows as they are stored, with the indexes as they will be.
     let source = TableDescriptor(table.record, indexes: indexes)
-    try rewrite(source, into: record, primary: nil) { (old, new, context) throws(SQLError) in
+    try rewrite(source, into: record, primary: nil, altered: changes.map(\.column.number)) {
+      (old, new, context) throws(SQLError) in
       for change in changes { new[change.column.place] = try change.value.value(old.frame, &context) }
     }
     try requireDistinct(try self.table(table.id).indexes)
@@ -281,24 +282,6 @@ extension DefinitionRunner {
       }
     }
     return copy
-  }
-}
-
-extension SQLType {
-  /// Whether it has every value of `other`, in the same bytes, as far as no domain's check refuses it.
-  func widens(_ other: SQLType, ignoresZone: Bool) -> Bool {
-    if id == other.id, modifier < 0 || modifier == other.modifier { return true }
-    switch (other.id, id) {
-    case (.text, .text), (.text, .varchar), (.varchar, .text), (.varchar, .varchar):
-      return (characterLimit ?? .max) >= (other.characterLimit ?? .max)
-    case (.numeric, .numeric):
-      guard let new = numericPrecisionAndScale else { return true }
-      return other.numericPrecisionAndScale.map { $0.scale == new.scale && $0.precision <= new.precision } ?? false
-    case (.timestamp, .timestamp), (.timestamptz, .timestamptz), (.time, .time), (.timetz, .timetz),
-      (.timestamp, .timestamptz), (.timestamptz, .timestamp):
-      return (id == other.id || ignoresZone) && (modifier < 0 || modifier >= (other.modifier < 0 ? 6 : other.modifier))
-    default: return false
-    }
   }
 }
 

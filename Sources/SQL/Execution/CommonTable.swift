@@ -16,17 +16,19 @@ final class CommonTable {
   /// The room of the last run, where that had little.
   private var spare: KeptRows?
   private var isComplete = false
+  /// Tells its rows from those that it has forgotten.
+  private(set) var run = 0
   private let values: ValueBuffer
   /// What it reads of the queries around, and what was there when its rows were computed.
   private let reads: [FrameSlot]
-  let recursions: Set<Int>
   private lazy var seen = RowStore(width: reads.count, limitBytes: .max)
+  /// The same, not copied: a query that is read in part may still have them in its slots.
+  private lazy var lent = ValueBuffer(reads.count)
   let isModification: Bool
 
   init(_ table: PlannedCommonTable, _ state: ExecutionState) throws(SQLError) {
     self.state = state
     reads = table.reads
-    recursions = table.recursions
     // A subquery may be the first to ask for the rows, in the middle of an expression.
     let nested = state.nestedBase()
     (context, body) = try state.building(over: nested) { () throws(SQLError) -> (EvaluatingSource, Body) in
@@ -54,6 +56,7 @@ final class CommonTable {
     if rows != nil, !isComplete, case .query(let source, _) = body { source.close() }
     rows = nil
     isComplete = false
+    run &+= 1
   }
 
   /// After an execution, when nobody has values of its rows any more.
@@ -64,20 +67,25 @@ final class CommonTable {
 
   /// The rows so far, for whoever begins to read them: anew, where the row around is another one.
   func begin() throws(SQLError) -> KeptRows {
-    if !reads.isEmpty,
-      seen.count == 0 || reads.indices.contains(where: { !seen.value(0, $0).isIdentical(to: state.frame[reads[$0]]) })
-    {
+    if !reads.isEmpty, seen.count == 0 || reads.indices.contains(where: hasChanged) {
       forget()
       seen.removeAll()
       seen.append(state.frame, reads)
     }
     if let rows { return rows }
     try StackGuard.check()
+    for place in reads.indices { lent[place] = state.frame[reads[place]] }
     let rows = state.makeKeptRows(width: width, reusing: spare.take())
     self.rows = rows
     context.refresh()
     if case .query(let source, _) = body { try source.open() }
     return rows
+  }
+
+  private func hasChanged(_ place: Int) -> Bool {
+    let now = state.frame[reads[place]]
+    guard seen.value(0, place).isIdentical(to: now) else { return true }
+    return !isComplete && (now.kind == .bytes || now.kind == .bigNumeric) && !now.borrowsSame(as: lent[place])
   }
 
   /// Whether there is a row `row`, which is computed if need be.
@@ -96,9 +104,7 @@ final class CommonTable {
           return false
         }
         context.arena.reset()
-        for index in columns.indices {
-          unsafe values[index] = try columns[index].value(state.frame, &context.context)
-        }
+        unsafe try columns.evaluate(context.frame, &context.context, into: values)
         unsafe try rows.add(values.buffer)
       case .modification(let runner):
         isComplete = true
@@ -117,6 +123,7 @@ final class CommonSource: RowSource {
   private let table: Int
   private let slots: [FrameSlot]
   private var reader: KeptReader?
+  private var run = 0
   private var row = 0
   init(_ state: ExecutionState, _ table: Int, _ slots: [FrameSlot]) {
     self.table = table
@@ -128,114 +135,17 @@ final class CommonSource: RowSource {
     reader = nil
   }
   override func next() throws(SQLError) -> Bool {
-    let common = state.commons[table]
-    let reader: KeptReader
-    if let known = self.reader { reader = known } else { reader = KeptReader(try common.begin()) }
-    self.reader = reader
-    guard try common.has(row) else { return false }
-    try tick()
-    try reader.load(row, frame, slots)
-    row += 1
-    return true
-  }
-  override func close() { reader = nil }
-}
-
-/// WITH RECURSIVE: the initial rows, then the step over the rows of the last round until it adds none.
-final class RecursiveSource: EvaluatingSource {
-  private let node: RecursiveNode
-  private let initial: RowSource
-  private let step: RowSource
-  private let initialColumns: [CompiledExpression]
-  private let stepColumns: [CompiledExpression]
-  private var seen: SpillingSet?
-  private let values: ValueBuffer
-  private var round: KeptRows
-  private var isStepping = false
-  private var rounds = 0
-
-  init(
-    _ state: ExecutionState, _ node: RecursiveNode, _ initial: RowSource, _ step: RowSource
-  ) throws(SQLError) {
-    self.node = node
-    self.initial = initial
-    self.step = step
-    initialColumns = try compile(node.initialColumns)
-    stepColumns = try compile(node.stepColumns)
-    if node.distinct {
-      for column in node.initialColumns where ValueOrder(column.type.id) == nil {
-        throw SQLError(
-          .undefinedFunction, "could not identify an equality operator for type \(column.type.description)")
+    let hasRow = unsafe try Uncounted(state.commons[table]).use { (common) throws(SQLError) in
+      // While a table that reads this one stood still, it may have been computed for another row around.
+      if reader == nil || run != common.run {
+        reader = KeptReader(try common.begin())
+        run = common.run
       }
+      return try common.has(row)
     }
-    values = ValueBuffer(node.slots.count)
-    round = state.makeKeptRows(width: node.slots.count)
-    super.init(state)
-  }
-
-  override func open() throws(SQLError) {
-    refresh()
-    if node.distinct { seen = SpillingSet(node.initialColumns.map(\.type), state) }
-    round = state.makeKeptRows(width: node.slots.count)
-    isStepping = false
-    rounds = 0
-    try initial.open()
-  }
-  override func next() throws(SQLError) -> Bool {
-    while true {
-      let source = isStepping ? step : initial
-      let columns = isStepping ? stepColumns : initialColumns
-      while try source.next() {
-        arena.reset()
-        unsafe try columns.evaluate(frame, &context, into: values)
-        if let seen, try !seen.insert(values) { continue }
-        unsafe try round.add(values.buffer)
-        for index in node.slots.indices { frame[node.slots[index]] = values[index] }
-        return true
-      }
-      source.close()
-      guard round.count > 0 else { return false }
-      try tick()
-      // A deep recursion has a row or two in each round: two stores take turns.
-      round = unsafe state.working.updateValue(round, forKey: node.id) ?? state.makeKeptRows(width: node.slots.count)
-      round.removeAll()
-      isStepping = true
-      rounds += 1
-      for subplan in state.subplans { subplan.beginRound(of: node.id) }
-      for common in state.commons where common.recursions.contains(node.id) { common.forget() }
-      try step.open()
-    }
-  }
-  override func close() {
-    initial.close()
-    step.close()
-    seen = nil
-    unsafe state.working[node.id] = nil
-  }
-}
-
-/// The rows of the last round of a recursion.
-final class WorkingSource: RowSource {
-  private let id: Int
-  private let slots: [FrameSlot]
-  private var row = 0
-  private var count = 0
-  private var reader: KeptReader?
-  init(_ state: ExecutionState, _ id: Int, _ slots: [FrameSlot]) {
-    self.id = id
-    self.slots = slots
-    super.init(state)
-  }
-  override func open() throws(SQLError) {
-    row = 0
-    let rows = unsafe state.working[id]
-    count = rows?.count ?? 0
-    reader = rows.map { KeptReader($0) }
-  }
-  override func next() throws(SQLError) -> Bool {
-    guard let reader, row < count else { return false }
+    guard hasRow else { return false }
     try tick()
-    try reader.load(row, frame, slots)
+    unsafe try reader.uncounted?.use { (reader) throws(SQLError) in try reader.load(row, frame, slots) }
     row += 1
     return true
   }
