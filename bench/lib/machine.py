@@ -33,6 +33,8 @@ def run_program(main) -> None:
         # Not under nohup.
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, signal.default_int_handler)
+    # A program that is started from a thread inherits what that has blocked.
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, (signal.SIGINT, signal.SIGTERM, signal.SIGHUP))
     try:
         sys.exit(main())
     except KeyboardInterrupt:
