@@ -236,7 +236,12 @@ extension DefinitionRunner {
     _ table: TableDescriptor, into changed: TableRecord, primary: IndexDescriptor??, altered: [Int] = [],
     transform: ((ValueBuffer, ValueBuffer, inout EvaluationContext) throws(SQLError) -> Void)? = nil
   ) throws(SQLError) {
-    if !altered.isEmpty { try session.requireChecked(altered, of: table) }
+    // A check that waits with an integer can go on with a wider one.
+    let recast = altered.filter { number in
+      let (old, new) = (table.column(number).type.id, changed.columns[number - 1].type.id)
+      return !(old == .int2 && new == .int4 || (old == .int2 || old == .int4) && new == .int8)
+    }
+    if !recast.isEmpty { try session.requireChecked(recast, of: table) }
     try keepOutRowLocks(of: table)
     try lockForChange(table)
     let added = postponed?.table == table.id ? postponed.take()?.columns ?? [] : []
