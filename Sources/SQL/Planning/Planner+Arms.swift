@@ -4,6 +4,7 @@ internal import Values
 //
 // A row may satisfy several arms. With few arms, each leaves out the rows of those before it. Such tests grow by the square of
 // the arms, so with many, or slow ones, the keys of the rows are remembered instead. An arm may have arms of its own, but those may not.
+// Where keys are remembered, what may fail in a later arm is left out of its scan, and the whole OR is tested above them all.
 //
 // Several permissive policies are such an OR, too. Its arms stay guards, which are tested before all that the statement says.
 
@@ -116,6 +117,7 @@ extension Planner {
     }
     var nodes: [PlanNode] = []
     var (rows, cost) = (0.0, 0.0)
+    var wider: [Int: TypedExpression] = [:]
     for (place, own) in arms.lazy.map(\.conjuncts).enumerated() {
       let others = isByKeys ? [] : arms[..<place].map { TypedExpression(.isTruth($0, .isTrue, negated: true), .bool) }
       var (scan, filters) = (scan, rest)
@@ -133,6 +135,11 @@ extension Planner {
       } else if !node.hasBounds, !node.readsPartialIndex {
         return nil
       }
+      if isByKeys, place > 0, case let safe = own.filter({ !mayFail($0, over: scan) || !node.onlyTests($0) }),
+        safe.count < own.count
+      {
+        wider[place] = TypedExpression.conjunction(safe)
+      }
       rows += node.rows
       cost += node.cost + (isByKeys ? node.rows * Cost.hashBuild : 0)
       guard cost < toBeat, !mustStop(after: 1024) else { return nil }
@@ -141,10 +148,28 @@ extension Planner {
       nodes.append(
         guards.map(node.behindGate) ?? node)
     }
+    if let written, !wider.isEmpty {
+      let later = Array(rest[written...])
+      let above: [TypedExpression] = [TypedExpression(.or(arms), .bool)] + later.filter { mayFail($0, over: scan) }
+      let below: [TypedExpression] = Array(rest[..<written]) + later.filter { !mayFail($0, over: scan) }
+      let widened: [TypedExpression] = arms.indices.map { wider[$0] ?? arms[$0] }
+      needed.formUnion(slots(above))
+      guard let found = scans(of: widened, at: written, scan, needed, below, toBeat: toBeat, isNested: isNested) else {
+        return nil
+      }
+      var tested = filtered(found, above)
+      tested.rows = rows
+      return tested
+    }
     let all = PlanNode(.append(nodes.map { ($0, []) }, slots: []), rows: rows, cost: cost)
     guard isByKeys, let key = scan.keySlot else { return all }
     let saved = needed.intersection(LogicalPlan.scan(scan).slots).sorted()
     return PlanNode(.distinct(all, [.column(key, .bytea)], saved: saved, sorted: false), rows: rows, cost: cost)
+  }
+
+  /// Whether a condition may fail of some of the table's rows, and not of others.
+  private func mayFail(_ condition: TypedExpression, over scan: TableScan) -> Bool {
+    condition.mayNeedGuard && condition.contains { !$0.onlyCompares && !slots($0).isDisjoint(with: scan.slots) }
   }
 
   /// Of an OR or of `5 IN (a, b)`.
@@ -180,6 +205,12 @@ extension Planner {
 }
 
 extension PlanNode {
+  /// Whether it is a scan that tests a condition, and does not find its rows by it.
+  fileprivate func onlyTests(_ condition: TypedExpression) -> Bool {
+    guard case .scan(let plan) = kind, let filter = plan.filter else { return false }
+    return filter.conjuncts.has(condition) && !plan.path.conditions.has(condition)
+  }
+
   fileprivate var readsPartialIndex: Bool {
     if case .scan(let plan) = kind { plan.path.index?.predicate != nil } else { false }
   }
