@@ -36,12 +36,19 @@ final class CheckRule {
     (deferrable, isInitiallyDeferred) = (isDeferrable ? id : nil, isDeferrable && isDeferred)
   }
 
-  /// Its foreign key; nil if it is about none, or that is gone with one of its tables.
+  /// Its foreign key; nil if it is about none, or that was dropped since.
   func foreignKey(in catalog: CatalogSnapshot) -> PreparedForeignKey? {
     if let prepared, prepared.catalogSerial == catalog.serial { return prepared }
+    func has(_ table: TableDescriptor?, _ key: ForeignKey) -> Bool {
+      table?.foreignKeys.contains(where: { $0.id == key.id }) ?? false
+    }
     switch kind {
-    case .reference(let table, let key): prepared = PreparedForeignKey(key, of: table.id, catalog)
+    case .reference(let table, let key):
+      // A new key is validated before its table has it.
+      guard has(catalog.tables[table.id], key) || !has(table, key) else { return nil }
+      prepared = PreparedForeignKey(key, of: table.id, catalog)
     case .referenced(let table, let other):
+      guard has(catalog.tables[other.table], other.key) else { return nil }
       prepared = PreparedForeignKey(other.key, of: other.table, numbering: catalog.tables[table.id] ?? table, catalog)
     case .trigger, .unique: break
     }
