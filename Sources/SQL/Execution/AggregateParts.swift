@@ -117,8 +117,8 @@ final class AggregateRunner {
     }
     slot = item.slot
     self.stateOffset = stateOffset
-    // Order and duplicates mean nothing to min and max.
-    let matters = function.kind != .minimum && function.kind != .maximum && valuesOffset == nil
+    // Duplicates mean nothing to min and max.
+    let matters = !call.isPlainExtreme && valuesOffset == nil
     buffered = matters && (call.isDistinct || !call.orderBy.isEmpty) ? try BufferedRows(call) : nil
     values = buffered?.row ?? ValueBuffer(max(arguments.count, 1))
     directArgument = try compile(call.directArgument.map { [$0] } ?? []).first

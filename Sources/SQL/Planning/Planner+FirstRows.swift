@@ -29,7 +29,7 @@ extension FirstRows {
     self.init(groups: node.keys.map(\.expression), ignoresNulls: true)
     for call in node.aggregates.lazy.map(\.call) {
       let isMaximum = call.function.kind == .maximum
-      let isExtreme = isMaximum || call.function.kind == .minimum
+      let isExtreme = call.isPlainExtreme
       guard call.filter == nil, isExtreme || call.isDistinct else { return nil }
       if isExtreme, order.isEmpty {
         order = [SortKey(call.arguments[0], descending: isMaximum, nullsFirst: false)]

@@ -351,7 +351,7 @@ extension Planner {
 
   private func extremum(_ node: AggregateNode, _ inner: SlotSet) -> PlanNode? {
     let call = node.aggregates[0].call
-    guard call.function.kind == .minimum || call.function.kind == .maximum, call.filter == nil,
+    guard call.isPlainExtreme, call.filter == nil,
       call.arguments.count == 1, !call.arguments[0].callsVolatile, !call.arguments[0].hasSubplan
     else { return nil }
     guard

@@ -121,7 +121,8 @@ extension PlanNode {
 
 extension AggregateCall {
   /// Whether its value stays the same when a row comes again. `bool_and` is a minimum, `bool_or` a maximum.
-  var ignoresRepeats: Bool {
-    isDistinct || function.kind == .minimum || function.kind == .maximum
-  }
+  var ignoresRepeats: Bool { isDistinct || isPlainExtreme }
+
+  /// A minimum or maximum for which any of equal values will do. ORDER BY chooses between 1.0 and 1.00.
+  var isPlainExtreme: Bool { (function.kind == .minimum || function.kind == .maximum) && orderBy.isEmpty }
 }
