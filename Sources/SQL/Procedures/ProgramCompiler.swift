@@ -11,6 +11,8 @@ struct ProgramCompiler {
   private var cursors: [ObjectIdentifier: CursorDeclaration] = [:]
   /// The loops and labelled blocks around: what EXIT and CONTINUE can leave.
   private var labels: [(label: String?, isLoop: Bool)] = []
+  /// Among a block's declarations: the names of this one and of those to come.
+  private var undeclared: Set<String> = []
 
   init(_ program: Program, _ catalog: CatalogSnapshot, searchPath: [String], level: NameLevel) {
     self.program = program
@@ -31,7 +33,14 @@ struct ProgramCompiler {
   }
 
   private func piece(_ fragment: Syntax.Fragment, _ wanted: SQLType? = nil) -> Piece {
-    Piece(fragment, level, wanted: wanted)
+    let hidden = undeclared.intersection(fragment.words)
+    guard !hidden.isEmpty else { return Piece(fragment, level, wanted: wanted) }
+    // Its names are looked up when it first runs. By then the block has all its variables, which hide those outside.
+    let present = NameLevel(level, label: nil)
+    for name in hidden {
+      if let variable = level.find(name) { present.add(variable, as: name) }
+    }
+    return Piece(fragment, present, wanted: wanted)
   }
   private func piece(_ fragment: Syntax.Fragment?) -> Piece? { fragment.map { piece($0) } }
   private func piece(_ query: Syntax.Fragment, reading rows: RowsRead) -> Piece {
@@ -164,6 +173,7 @@ struct ProgramCompiler {
     defer { level = outer }
     level = NameLevel(outer, label: block.label)
     var initial: [(variable: Variable, value: Piece?, line: Int)] = []
+    undeclared = Set(block.declarations.map(\.name))
     for declaration in block.declarations {
       switch declaration.kind {
       case .variable(let type, let isConstant, let isNotNull, let value):
@@ -181,6 +191,7 @@ struct ProgramCompiler {
       case .cursor(let parameters, let query, let isScrollable):
         try cursor(declaration.name, parameters, query, isScrollable, &initial, declaration.line)
       }
+      undeclared.remove(declaration.name)
     }
     labels.append((block.label, false))
     defer { labels.removeLast() }
