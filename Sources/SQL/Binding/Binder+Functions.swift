@@ -312,9 +312,9 @@ extension Binder {
       throw SQLError(.windowingError, "GROUPS mode requires an ORDER BY clause", position: position)
     }
     var key: TypedExpression?
-    func offset(_ expression: Syntax.Expression, isPreceding: Bool) throws(SQLError) -> TypedExpression {
+    func offset(_ expression: Syntax.Expression) throws(SQLError) -> TypedExpression {
       if syntax.mode == .range {
-        let (own, bound) = try rangeBound(expression, order, isPreceding: isPreceding, scope, at: position)
+        let (own, bound) = try rangeOffset(expression, order, scope, at: position)
         key = own
         return bound
       }
@@ -329,9 +329,9 @@ extension Binder {
     func bound(_ syntax: Syntax.WindowFrame.Bound) throws(SQLError) -> WindowNode.Frame.Bound {
       switch syntax {
       case .unboundedPreceding: .unboundedPreceding
-      case .preceding(let expression): .preceding(try offset(expression, isPreceding: true))
+      case .preceding(let expression): .preceding(try offset(expression))
       case .currentRow: .currentRow
-      case .following(let expression): .following(try offset(expression, isPreceding: false))
+      case .following(let expression): .following(try offset(expression))
       case .unboundedFollowing: .unboundedFollowing
       }
     }
@@ -340,10 +340,10 @@ extension Binder {
     return WindowNode.Frame(mode: syntax.mode, key: key, start: start, end: end, exclusion: syntax.exclusion)
   }
 
-  /// RANGE with an offset: the row's key, and the key at which its frame begins or ends.
-  private func rangeBound(
-    _ expression: Syntax.Expression, _ order: [SortKey], isPreceding: Bool, _ scope: Scope, at position: Int?
-  ) throws(SQLError) -> (key: TypedExpression, bound: TypedExpression) {
+  /// RANGE with an offset: the row's key and the offset, in the types that they are added in.
+  private func rangeOffset(
+    _ expression: Syntax.Expression, _ order: [SortKey], _ scope: Scope, at position: Int?
+  ) throws(SQLError) -> (key: TypedExpression, offset: TypedExpression) {
     guard order.count == 1 else {
       throw SQLError(
         .windowingError, "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column",
@@ -380,10 +380,30 @@ extension Binder {
       throw SQLError(
         .invalidColumnReference, "argument of RANGE must not contain variables", position: position)
     }
-    let distance = try resolver.coerce(bound, to: offset, .implicit)
+    return (key, try resolver.coerce(bound, to: offset, .implicit))
+  }
+
+  /// The frame with the keys at which a RANGE begins and ends in place of its offsets.
+  ///
+  /// - Parameter order: as it is in the end: grouping puts slots in its place, as is done for what is volatile.
+  func withEnds(_ frame: WindowNode.Frame, along order: [SortKey]) throws(SQLError) -> WindowNode.Frame {
+    guard let type = frame.key?.type, let sort = order.first else { return frame }
+    let own = sort.expression
+    let key = try own.type.id == type.id ? own : resolver.coerce(own, to: SQLType(type.id), .implicit)
     // What precedes in descending order is greater.
-    let symbol = isPreceding != order[0].descending ? "-" : "+"
-    return (key, try resolver.builtInCall(symbol, key, distance, at: position))
+    let (back, forth) = sort.descending ? ("+", "-") : ("-", "+")
+    func end(_ bound: WindowNode.Frame.Bound) throws(SQLError) -> WindowNode.Frame.Bound {
+      switch bound {
+      case .preceding(let offset): return .preceding(try resolver.builtInCall(back, key, offset, at: offset.position))
+      case .following(let offset): return .following(try resolver.builtInCall(forth, key, offset, at: offset.position))
+      default: return bound
+      }
+    }
+    var made = frame
+    made.key = key
+    made.start = try end(frame.start)
+    made.end = try end(frame.end)
+    return made
   }
 
   private func orderedSet(

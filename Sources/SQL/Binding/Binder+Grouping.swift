@@ -46,6 +46,11 @@ extension Binder {
     for output in parts.outputs { collectSlots(output.expression, &used) }
     for key in parts.order { collectSlots(key.expression, &used) }
     if let having = parts.having { collectSlots(having, &used) }
+    for key in parts.distinctOn { collectSlots(key, &used) }
+    for argument in parts.setCalls.flatMap(\.call.expressions) { collectSlots(argument, &used) }
+    for window in parts.windows {
+      for key in window.partition + window.order.map(\.expression) { collectSlots(key, &used) }
+    }
     var added: [GroupKey] = []
     var firsts: [AggregateItem] = []
     // A subquery's totals have a key again, with nulls beside it.
@@ -111,10 +116,8 @@ extension Binder {
       try meter.spend(16 * sorts.count)
       var node = WindowNode(
         input: .oneRow, partition: window.partition.map(steady), order: window.order, frame: window.frame, items: items)
-      // The ends of a RANGE are computed of the key as it is written.
-      for place in node.order.indices where window.frame.key == nil {
-        node.order[place].expression = steady(node.order[place].expression)
-      }
+      for place in node.order.indices { node.order[place].expression = steady(node.order[place].expression) }
+      node.frame = try withEnds(window.frame, along: node.order)
       let alike = sorts.firstIndex { $0[0].hasKeys(of: node) }.map { sorts.remove(at: $0) }
       sorts.append((alike ?? []) + [node])
     }

@@ -110,6 +110,7 @@ struct BoundWindow {
   var name: String?
   var partition: [TypedExpression]
   var order: [SortKey]
+  /// That of a RANGE still has its offsets: see `Binder.withEnds`.
   var frame: WindowNode.Frame
 }
 
