@@ -1,6 +1,6 @@
 /// Why the log did not take or did not choose a batch, or a state machine did not take a group. SQL gives each case its
 /// SQLSTATE, once, at its edge.
-package enum CommitError: Error, Hashable, Sendable {
+package indirect enum CommitError: Error, Hashable, Sendable {
   /// 53100. There is no room: nothing was done, and the same may succeed later.
   case diskFull(String)
   /// 58030. The log refuses everything from now on, or the state can never take the group (the message says why and what to

@@ -17,7 +17,7 @@ package struct LogPlace: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Why the log refused. None is cured by trying the same again, except `noSpace`.
-package enum LogError: Error, Hashable, Sendable, CustomStringConvertible {
+package indirect enum LogError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The system refused; nothing was lost.
   case disk(DiskError)
   /// Bytes that were durable once are not what was written: a damaged medium or a foreign hand. `expected` and `found` are

@@ -5,7 +5,7 @@ package import Platform
 ///
 /// Each case says how far the damage reaches and whether a retry can help. None depends on the data's meaning, so none is
 /// deterministic between replicas: a node that gets one stops, its peers go on.
-package enum StorageError: Error, Hashable, Sendable, CustomStringConvertible {
+package indirect enum StorageError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The file system refused. Scope: the call for reads; for writes of the background see `stopped` and `full`.
   case disk(DiskError)
   /// Bytes on disk are not what was written. Scope: every read that needs them; a retry will not help. Restore the file

@@ -3,7 +3,7 @@
 /// too.
 extension SQLParser {
   /// After DROP; nil if the token begins no such kind.
-  mutating func parseDropAbsent(_ position: Int) throws(SyntaxError) -> Statement? {
+  mutating func parseDropAbsent(_ position: Int) throws(SQLError) -> Statement? {
     guard let kind = takeAbsentKind() else { return nil }
     let ifExists = try takeIfExists()
     var drop = Syntax.DropAbsent(kind: kind, ifExists: ifExists, position: position)
@@ -16,7 +16,7 @@ extension SQLParser {
       drop.names = [try parseAnyName()]
       try expect(.using)
       drop.method = try parseName()
-    default: drop.names = try list { (parser) throws(SyntaxError) in try parser.parseAnyName() }
+    default: drop.names = try list { (parser) throws(SQLError) in try parser.parseAnyName() }
     }
     drop.behavior = parseDropBehavior()
     return .dropAbsent(drop)

@@ -1,6 +1,6 @@
 /// ALTER of anything.
 extension SQLParser {
-  mutating func parseAlter() throws(SyntaxError) -> Statement {
+  mutating func parseAlter() throws(SQLError) -> Statement {
     let position = here
     try expect(.alter)
     switch token.keyword {
@@ -42,7 +42,7 @@ extension SQLParser {
   // MARK: Relations
 
   /// TABLE, INDEX, VIEW, SEQUENCE: after that word.
-  private mutating func parseAlterRelation(_ kind: Syntax.AlterTable.ObjectKind, _ position: Int) throws(SyntaxError)
+  private mutating func parseAlterRelation(_ kind: Syntax.AlterTable.ObjectKind, _ position: Int) throws(SQLError)
     -> Statement
   {
     if (kind == .table || kind == .index), at(.all), peek().keyword == .in {
@@ -74,14 +74,14 @@ extension SQLParser {
         Syntax.AlterSequence(name: relation.name, ifExists: ifExists, options: options, position: position))
     }
     if at(.depends) || (at(.no) && peek().keyword == .depends) { throw unsupported("DEPENDS ON EXTENSION") }
-    let actions = try list { (parser) throws(SyntaxError) in try parser.parseAlterAction(kind) }
+    let actions = try list { (parser) throws(SQLError) in try parser.parseAlterAction(kind) }
     return .alterTable(
       Syntax.AlterTable(kind: kind, ifExists: ifExists, relation: relation, actions: actions, position: position))
   }
 
   private mutating func parseRename(
     _ kind: Syntax.ObjectKind, _ relation: Syntax.RelationName, _ ifExists: Bool, _ position: Int
-  ) throws(SyntaxError) -> Syntax.Rename {
+  ) throws(SQLError) -> Syntax.Rename {
     try expect(.rename)
     var target = Syntax.Rename.Target.object
     if at(.to) {
@@ -103,13 +103,12 @@ extension SQLParser {
 
   // MARK: Actions
 
-  private mutating func parseAlterAction(_ kind: Syntax.AlterTable.ObjectKind) throws(SyntaxError) -> Syntax.AlterAction
-  {
+  private mutating func parseAlterAction(_ kind: Syntax.AlterTable.ObjectKind) throws(SQLError) -> Syntax.AlterAction {
     let position = here
     return Syntax.AlterAction(kind: try parseAlterActionKind(kind), position: position)
   }
 
-  private mutating func parseAlterActionKind(_ object: Syntax.AlterTable.ObjectKind) throws(SyntaxError)
+  private mutating func parseAlterActionKind(_ object: Syntax.AlterTable.ObjectKind) throws(SQLError)
     -> Syntax.AlterAction.Kind
   {
     switch token.keyword {
@@ -164,7 +163,7 @@ extension SQLParser {
   }
 
   /// `ATTACH PARTITION t FOR VALUES …`, `DETACH PARTITION t`; of an index `ATTACH PARTITION i`.
-  private mutating func parsePartitionAction(_ object: Syntax.AlterTable.ObjectKind) throws(SyntaxError)
+  private mutating func parsePartitionAction(_ object: Syntax.AlterTable.ObjectKind) throws(SQLError)
     -> Syntax.AlterAction.Kind
   {
     let attaches = take(.attach)
@@ -179,7 +178,7 @@ extension SQLParser {
   }
 
   /// `ENABLE RULE`, `DISABLE RULE`.
-  private mutating func refusedSwitch() -> SyntaxError {
+  private mutating func refusedSwitch() -> SQLError {
     let place = here
     let verb = token.keyword?.text.uppercased() ?? ""
     advance()
@@ -190,7 +189,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseSetAction() throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseSetAction() throws(SQLError) -> Syntax.AlterAction.Kind {
     let position = here
     try expect(.set)
     switch token.keyword {
@@ -213,7 +212,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseAdd() throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseAdd() throws(SQLError) -> Syntax.AlterAction.Kind {
     switch token.keyword {
     case .constraint, .check, .unique, .primary, .foreign: return .addConstraint(try parseTableConstraint())
     case .exclude where peek().keyword == .using || peek().kind == .leftParen:
@@ -225,7 +224,7 @@ extension SQLParser {
     return .addColumn(try parseColumnDefinition(), ifNotExists: ifNotExists)
   }
 
-  private mutating func parseDropAction() throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseDropAction() throws(SQLError) -> Syntax.AlterAction.Kind {
     if take(.constraint) {
       let ifExists = try takeIfExists()
       let name = try parseName()
@@ -237,7 +236,7 @@ extension SQLParser {
     return .dropColumn(name, ifExists: ifExists, parseDropBehavior())
   }
 
-  private mutating func parseAlterColumn() throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseAlterColumn() throws(SQLError) -> Syntax.AlterAction.Kind {
     if take(.constraint) {
       let name = try parseName()
       return .alterConstraint(name, try parseConstraintAttributes(allowsNotValid: false).deferral)
@@ -291,14 +290,14 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseSetType(_ name: Name) throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseSetType(_ name: Name) throws(SQLError) -> Syntax.AlterAction.Kind {
     try expect(.type)
     let type = try parseTypeName()
     let collation = take(.collate) ? try parseAnyName() : nil
     return .setType(name, type, collation: collation, using: take(.using) ? try parseExpression() : nil)
   }
 
-  private mutating func parseSetColumn(_ name: Name) throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseSetColumn(_ name: Name) throws(SQLError) -> Syntax.AlterAction.Kind {
     switch peek().keyword {
     case .default:
       advance()
@@ -337,27 +336,27 @@ extension SQLParser {
   }
 
   /// What stands behind STORAGE, with that word.
-  mutating func parseStorage() throws(SyntaxError) -> String {
+  mutating func parseStorage() throws(SQLError) -> String {
     if take(.default) { return "STORAGE DEFAULT" }
     let name = try parseName().text
     guard ["plain", "external", "extended", "main", "default"].contains(name.lowercased()) else {
-      throw SyntaxError(.invalidParameterValue, "invalid storage type \"\(name)\"")
+      throw SQLError(.invalidParameterValue, "invalid storage type \"\(name)\"")
     }
     return "STORAGE \(name.uppercased())"
   }
 
   /// What stands behind COMPRESSION, with that word.
-  mutating func parseCompression() throws(SyntaxError) -> String {
+  mutating func parseCompression() throws(SQLError) -> String {
     if take(.default) { return "COMPRESSION DEFAULT" }
     let name = try parseName().text
     guard ["pglz", "lz4", "default"].contains(name) else {
-      throw SyntaxError(.invalidParameterValue, "invalid compression method \"\(name)\"")
+      throw SQLError(.invalidParameterValue, "invalid compression method \"\(name)\"")
     }
     return "COMPRESSION \(name)"
   }
 
   /// `SET GENERATED ALWAYS SET INCREMENT BY 2 RESTART`.
-  private mutating func parseSetIdentity(_ name: Name) throws(SyntaxError) -> Syntax.AlterAction.Kind {
+  private mutating func parseSetIdentity(_ name: Name) throws(SQLError) -> Syntax.AlterAction.Kind {
     var always: Bool?
     var options: [Syntax.SequenceOption] = []
     while true {
@@ -373,7 +372,7 @@ extension SQLParser {
         } else if let option = try parseSequenceOption() {
           switch option.kind {
           case .type, .ownedBy, .name, .restart:
-            throw SyntaxError(
+            throw SQLError(
               .syntaxError, "sequence option \"\(optionName(option))\" not supported here", position: option.position)
           default: options.append(option)
           }
@@ -397,7 +396,7 @@ extension SQLParser {
 
   // MARK: Schemas and databases
 
-  private mutating func parseAlterSchema(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseAlterSchema(_ position: Int) throws(SQLError) -> Statement {
     try expect(.schema)
     let name = try parseName()
     let qualified = QualifiedName([name.text], position: name.position)
@@ -412,7 +411,7 @@ extension SQLParser {
       Syntax.AlterOwner(kind: .schema, name: qualified, owner: try parseRoleName(), position: position))
   }
 
-  private mutating func parseAlterDatabase(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseAlterDatabase(_ position: Int) throws(SQLError) -> Statement {
     try expect(.database)
     let name = try parseName()
     if at(.rename) { throw unsupported("ALTER DATABASE RENAME", at: position) }
@@ -429,7 +428,7 @@ extension SQLParser {
   }
 
   /// `SET …` or `RESET …` of a role or a database.
-  mutating func parseSettingChange() throws(SyntaxError) -> Syntax.AlterRoleSetting.Change {
+  mutating func parseSettingChange() throws(SQLError) -> Syntax.AlterRoleSetting.Change {
     if at(.reset) { return .reset(try parseReset()) }
     let position = here
     try expect(.set)

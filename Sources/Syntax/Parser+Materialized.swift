@@ -1,6 +1,6 @@
 /// Materialized views.
 extension SQLParser {
-  mutating func parseCreateMaterializedView(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateMaterializedView(_ position: Int) throws(SQLError) -> Statement {
     try expect(.materialized)
     try expect(.view)
     let ifNotExists = try takeIfNotExists()
@@ -21,7 +21,7 @@ extension SQLParser {
     return .createTableAs(view)
   }
 
-  mutating func parseRefresh() throws(SyntaxError) -> Statement {
+  mutating func parseRefresh() throws(SQLError) -> Statement {
     let position = here
     try expect(.refresh)
     try expect(.materialized)

@@ -1,6 +1,6 @@
 /// MERGE.
 extension SQLParser {
-  mutating func parseMerge(with: Syntax.With?) throws(SyntaxError) -> Syntax.Merge {
+  mutating func parseMerge(with: Syntax.With?) throws(SQLError) -> Syntax.Merge {
     let position = here
     try expect(.merge)
     try expect(.into)
@@ -22,7 +22,7 @@ extension SQLParser {
       position: position)
   }
 
-  private mutating func parseMergeClause() throws(SyntaxError) -> Syntax.Merge.Clause {
+  private mutating func parseMergeClause() throws(SQLError) -> Syntax.Merge.Clause {
     let position = here
     try expect(.when)
     let isMatched = !take(.not)
@@ -33,7 +33,7 @@ extension SQLParser {
       isMatched: isMatched, condition: condition, action: try parseMergeAction(isMatched), position: position)
   }
 
-  private mutating func parseMergeAction(_ isMatched: Bool) throws(SyntaxError) -> Syntax.Merge.Action {
+  private mutating func parseMergeAction(_ isMatched: Bool) throws(SQLError) -> Syntax.Merge.Action {
     if take(.do) {
       try expect(.nothing)
       return .nothing
@@ -51,7 +51,7 @@ extension SQLParser {
     }
     let columns =
       at(.leftParen)
-      ? try parenthesized { (parser) throws(SyntaxError) in try parser.parseColumnTarget() } : []
+      ? try parenthesized { (parser) throws(SQLError) in try parser.parseColumnTarget() } : []
     var overriding: Syntax.Insert.Overriding?
     if take(.overriding) {
       overriding = at(.system) ? .system : .user

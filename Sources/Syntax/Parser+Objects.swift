@@ -1,6 +1,6 @@
 /// CREATE of anything, and DROP.
 extension SQLParser {
-  mutating func parseCreate() throws(SyntaxError) -> Statement {
+  mutating func parseCreate() throws(SQLError) -> Statement {
     let position = here
     try expect(.create)
     if take(.or) {
@@ -35,7 +35,7 @@ extension SQLParser {
 
   /// `CREATE DATABASE d OWNER = a ENCODING 'utf8'`, `DROP DATABASE IF EXISTS d WITH (FORCE)`. The options are forgotten: there
   /// is no database that they could make, or end the sessions of.
-  private mutating func parseDatabaseChange(isDropped: Bool, _ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseDatabaseChange(isDropped: Bool, _ position: Int) throws(SQLError) -> Statement {
     try expect(.database)
     let ifExists = isDropped ? try takeIfExists() : false
     let name = try parseName()
@@ -47,7 +47,7 @@ extension SQLParser {
     return .database(Syntax.DatabaseChange(name: name, isDropped: isDropped, ifExists: ifExists, position: position))
   }
 
-  private mutating func parseCreateExtension(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseCreateExtension(_ position: Int) throws(SQLError) -> Statement {
     try expect(.extension)
     let ifNotExists = take(.if)
     if ifNotExists {
@@ -70,7 +70,7 @@ extension SQLParser {
   }
 
   /// After CREATE OR REPLACE.
-  private mutating func parseReplaceable(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseReplaceable(_ position: Int) throws(SQLError) -> Statement {
     switch token.keyword {
     case .view, .recursive: return try parseCreateView(orReplace: true, temporary: false, position)
     case .temp, .temporary, .local, .global:
@@ -84,7 +84,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseCreatePersistent(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseCreatePersistent(_ position: Int) throws(SQLError) -> Statement {
     let persistence = try parsePersistence()
     if persistence == .permanent { advance() }
     switch token.keyword {
@@ -98,7 +98,7 @@ extension SQLParser {
   }
 
   /// What PostgreSQL creates, alters and drops, and we do not; anything else is a syntax error.
-  mutating func refusedObject(_ verb: String, _ position: Int) -> SyntaxError {
+  mutating func refusedObject(_ verb: String, _ position: Int) -> SQLError {
     guard let keyword = token.keyword else { return unexpected() }
     let name: String
     switch keyword {
@@ -123,7 +123,7 @@ extension SQLParser {
 
   // MARK: Indexes
 
-  private mutating func parseCreateIndex(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseCreateIndex(_ position: Int) throws(SQLError) -> Statement {
     let unique = take(.unique)
     try expect(.index)
     let concurrently = take(.concurrently)
@@ -145,11 +145,11 @@ extension SQLParser {
   }
 
   /// `( a, lower(b) text_ops DESC, (c + d) )`.
-  mutating func parseIndexElements() throws(SyntaxError) -> [Syntax.IndexElement] {
-    try parenthesized { (parser) throws(SyntaxError) in try parser.parseIndexElement() }
+  mutating func parseIndexElements() throws(SQLError) -> [Syntax.IndexElement] {
+    try parenthesized { (parser) throws(SQLError) in try parser.parseIndexElement() }
   }
 
-  mutating func parseIndexElement() throws(SyntaxError) -> Syntax.IndexElement {
+  mutating func parseIndexElement() throws(SQLError) -> Syntax.IndexElement {
     let position = here
     let key: Syntax.IndexElement.Key
     if take(.leftParen) {
@@ -174,7 +174,7 @@ extension SQLParser {
   }
 
   /// A function call without parentheses around it.
-  private mutating func parseIndexFunction() throws(SyntaxError) -> Expression {
+  private mutating func parseIndexFunction() throws(SQLError) -> Expression {
     let position = here
     guard isTypeFunctionName(token) || isColumnName(token) else { throw unexpected() }
     var parts = [try takeName()]
@@ -185,7 +185,7 @@ extension SQLParser {
 
   // MARK: Views
 
-  private mutating func parseCreateView(orReplace: Bool, temporary: Bool, _ position: Int) throws(SyntaxError)
+  private mutating func parseCreateView(orReplace: Bool, temporary: Bool, _ position: Int) throws(SQLError)
     -> Statement
   {
     let recursive = take(.recursive)
@@ -201,7 +201,7 @@ extension SQLParser {
       query: query, position: position)
     if take(.with) {
       if at(.check), recursive {
-        throw SyntaxError(
+        throw SQLError(
           .featureNotSupported, "WITH CHECK OPTION not supported on recursive views", position: here)
       }
       view.checkOption = take(.local) ? .local : .cascaded
@@ -214,7 +214,7 @@ extension SQLParser {
 
   // MARK: Sequences
 
-  private mutating func parseCreateSequence(_ persistence: Syntax.Persistence, _ position: Int) throws(SyntaxError)
+  private mutating func parseCreateSequence(_ persistence: Syntax.Persistence, _ position: Int) throws(SQLError)
     -> Statement
   {
     try expect(.sequence)
@@ -226,14 +226,14 @@ extension SQLParser {
         position: position))
   }
 
-  mutating func parseSequenceOptions() throws(SyntaxError) -> [Syntax.SequenceOption] {
+  mutating func parseSequenceOptions() throws(SQLError) -> [Syntax.SequenceOption] {
     var options: [Syntax.SequenceOption] = []
     while let option = try parseSequenceOption() { options.append(option) }
     return options
   }
 
   /// One option; nil if the token begins none.
-  mutating func parseSequenceOption() throws(SyntaxError) -> Syntax.SequenceOption? {
+  mutating func parseSequenceOption() throws(SQLError) -> Syntax.SequenceOption? {
     let position = here
     let kind: Syntax.SequenceOption.Kind
     switch token.keyword {
@@ -296,7 +296,7 @@ extension SQLParser {
 
   // MARK: Schemas
 
-  private mutating func parseCreateSchema(_ position: Int) throws(SyntaxError) -> Statement {
+  private mutating func parseCreateSchema(_ position: Int) throws(SQLError) -> Statement {
     try expect(.schema)
     let ifNotExists = try takeIfNotExists()
     var schema = Syntax.CreateSchema(ifNotExists: ifNotExists, position: position)
@@ -304,18 +304,18 @@ extension SQLParser {
     if take(.authorization) { schema.authorization = try parseRoleName() }
     while at(.create) || at(.grant) {
       if ifNotExists {
-        throw SyntaxError(
+        throw SQLError(
           .featureNotSupported, "CREATE SCHEMA IF NOT EXISTS cannot include schema elements", position: here)
       }
       schema.elements.append(
-        try nested { (parser) throws(SyntaxError) in
+        try nested { (parser) throws(SQLError) in
           parser.at(.create) ? try parser.parseSchemaElement() : try parser.parseGrant()
         })
     }
     return .createSchema(schema)
   }
 
-  private mutating func parseSchemaElement() throws(SyntaxError) -> Statement {
+  private mutating func parseSchemaElement() throws(SQLError) -> Statement {
     switch peek().keyword {
     case .table, .index, .unique, .sequence, .view, .or, .temp, .temporary, .local, .global, .unlogged, .recursive,
       .trigger, .constraint:
@@ -328,7 +328,7 @@ extension SQLParser {
 
   // MARK: DROP
 
-  mutating func parseDrop() throws(SyntaxError) -> Statement {
+  mutating func parseDrop() throws(SQLError) -> Statement {
     let position = here
     try expect(.drop)
     if let absent = try parseDropAbsent(position) { return absent }
@@ -361,7 +361,7 @@ extension SQLParser {
     advance()
     let concurrently = kind == .index && take(.concurrently)
     let ifExists = try takeIfExists()
-    let names = try list { (parser) throws(SyntaxError) in
+    let names = try list { (parser) throws(SQLError) in
       kind == .schema ? try parser.parseSimpleName() : try parser.parseAnyName()
     }
     return .drop(

@@ -1,6 +1,6 @@
 /// What an operator can stand beside: constants, columns, parentheses, CASE, constructors (`c_expr`).
 extension SQLParser {
-  mutating func parsePrimary() throws(SyntaxError) -> Expression {
+  mutating func parsePrimary() throws(SQLError) -> Expression {
     switch token.kind {
     case .identifier: return try parseNamed()
     case .integer, .decimal:
@@ -23,10 +23,10 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseParameter() throws(SyntaxError) -> Expression {
+  private mutating func parseParameter() throws(SQLError) -> Expression {
     let text = lexer.source(token).dropFirst()
     guard let number = Int(text), number >= 1, number <= Syntax.Limits.parameters else {
-      throw SyntaxError(
+      throw SQLError(
         .undefinedParameter, "there is no parameter $\(text.prefix(20))", detail: "Parameters go from $1 to $65535.",
         position: here)
     }
@@ -36,7 +36,7 @@ extension SQLParser {
     return parameter
   }
 
-  private mutating func parseKeywordPrimary() throws(SyntaxError) -> Expression {
+  private mutating func parseKeywordPrimary() throws(SQLError) -> Expression {
     guard let keyword = token.keyword else { throw unexpected() }
     let position = here
     switch keyword {
@@ -68,8 +68,8 @@ extension SQLParser {
   }
 
   /// `( query )`, with any number of parentheses, where nothing but a query may stand.
-  mutating func parseSubquery() throws(SyntaxError) -> Query {
-    try nested { (parser) throws(SyntaxError) in
+  mutating func parseSubquery() throws(SQLError) -> Query {
+    try nested { (parser) throws(SQLError) in
       try parser.expect(.leftParen)
       let query = try parser.parseQuery()
       try parser.expect(.rightParen)
@@ -78,7 +78,7 @@ extension SQLParser {
   }
 
   /// `( … )` of ROW, possibly empty.
-  private mutating func parseRowItems() throws(SyntaxError) -> [Expression] {
+  private mutating func parseRowItems() throws(SQLError) -> [Expression] {
     if peek().kind == .rightParen {
       advance()
       advance()
@@ -87,7 +87,7 @@ extension SQLParser {
     return try parseExpressionList()
   }
 
-  private mutating func parseCase() throws(SyntaxError) -> Expression {
+  private mutating func parseCase() throws(SQLError) -> Expression {
     let position = here
     try expect(.case)
     let operand = at(.when) ? nil : try parseExpression()
@@ -103,7 +103,7 @@ extension SQLParser {
     return Expression(.caseWhen(Syntax.Case(operand: operand, branches: branches, otherwise: otherwise)), position)
   }
 
-  private mutating func parseArrayConstructor() throws(SyntaxError) -> Expression {
+  private mutating func parseArrayConstructor() throws(SQLError) -> Expression {
     let position = here
     try expect(.array)
     if at(.leftParen) { return Expression(.arrayQuery(try parseSubquery()), position) }
@@ -113,15 +113,15 @@ extension SQLParser {
   }
 
   /// `[ … ]`, whose items are expressions, or all brackets.
-  private mutating func parseArrayBrackets() throws(SyntaxError) -> Expression {
-    try nested { (parser) throws(SyntaxError) in
+  private mutating func parseArrayBrackets() throws(SQLError) -> Expression {
+    try nested { (parser) throws(SQLError) in
       let position = parser.here
       try parser.expect(.leftBracket)
       if parser.take(.rightBracket) { return Expression(.array([]), position) }
       let items =
         parser.at(.leftBracket)
-        ? try parser.list { (parser) throws(SyntaxError) in try parser.parseArrayBrackets() }
-        : try parser.list { (parser) throws(SyntaxError) in try parser.parseExpression() }
+        ? try parser.list { (parser) throws(SQLError) in try parser.parseArrayBrackets() }
+        : try parser.list { (parser) throws(SQLError) in try parser.parseExpression() }
       try parser.expect(.rightBracket)
       return Expression(.array(items), position)
     }
@@ -130,7 +130,7 @@ extension SQLParser {
   // MARK: Names
 
   /// A column, a function call, or a constant `type 'text'`.
-  private mutating func parseNamed() throws(SyntaxError) -> Expression {
+  private mutating func parseNamed() throws(SQLError) -> Expression {
     let first = token
     let position = here
     let mayBeColumn = isColumnName(first)
@@ -157,7 +157,7 @@ extension SQLParser {
   }
 
   /// A name with dots or brackets behind it.
-  private mutating func parseQualified(_ position: Int) throws(SyntaxError) -> Expression {
+  private mutating func parseQualified(_ position: Int) throws(SQLError) -> Expression {
     let first = token
     var parts = [try takeName()]
     while at(.dot) {
@@ -176,7 +176,7 @@ extension SQLParser {
   }
 
   /// Subscripts and fields behind an operand: `[1]`, `[1:2]`, `.field`, `.*`.
-  mutating func parseIndirection(_ operand: Expression) throws(SyntaxError) -> Expression {
+  mutating func parseIndirection(_ operand: Expression) throws(SQLError) -> Expression {
     var result = operand
     while true {
       if at(.leftBracket) {
@@ -195,7 +195,7 @@ extension SQLParser {
     }
   }
 
-  mutating func parseSubscript() throws(SyntaxError) -> Syntax.Subscript {
+  mutating func parseSubscript() throws(SQLError) -> Syntax.Subscript {
     try expect(.leftBracket)
     var lower: Expression?
     if !at(.colon) {
@@ -212,7 +212,7 @@ extension SQLParser {
   // MARK: Typed constants
 
   /// `type 'text'`: current is the string.
-  private mutating func parseConstant(_ type: TypeName) throws(SyntaxError) -> Expression {
+  private mutating func parseConstant(_ type: TypeName) throws(SQLError) -> Expression {
     let place = here
     let text = Expression(.string(try parseString()), place)
     return Expression(.cast(text, type, .literal), type.position)
@@ -220,7 +220,7 @@ extension SQLParser {
 
   /// A constant of a type with a syntax of its own: `TIMESTAMP(3) WITH TIME ZONE '…'`, `INTERVAL '1' DAY`; nil if the
   /// keyword is a name here.
-  private mutating func parseTypedConstant(_ keyword: Keyword) throws(SyntaxError) -> Expression? {
+  private mutating func parseTypedConstant(_ keyword: Keyword) throws(SQLError) -> Expression? {
     guard beginsTypedConstant(keyword) else { return nil }
     let hasLength: Bool
     switch keyword {

@@ -3,8 +3,8 @@ extension SQLParser {
   // MARK: Whole queries
 
   /// A query without outer parentheses, or with them: `SelectStmt`.
-  mutating func parseQuery() throws(SyntaxError) -> Query {
-    try nested { (parser) throws(SyntaxError) in
+  mutating func parseQuery() throws(SQLError) -> Query {
+    try nested { (parser) throws(SQLError) in
       let position = parser.here
       let with = parser.at(.with) ? try parser.parseWith() : nil
       var query = try parser.parseSetOperand()
@@ -20,7 +20,7 @@ extension SQLParser {
   }
 
   /// The rest of a query that began with a parenthesised one.
-  mutating func parseQuery(continuing first: Query) throws(SyntaxError) -> Query {
+  mutating func parseQuery(continuing first: Query) throws(SQLError) -> Query {
     var query = first
     try parseSetOperations(&query, above: 0)
     try parseQueryTail(&query)
@@ -28,7 +28,7 @@ extension SQLParser {
   }
 
   /// A query that must stand in parentheses or not: `SELECT …` or `( … )`.
-  private mutating func parseSetOperand() throws(SyntaxError) -> Query {
+  private mutating func parseSetOperand() throws(SQLError) -> Query {
     let position = here
     switch token.keyword {
     case .select: return Query(body: .select(try parseSelect()), position: position)
@@ -43,7 +43,7 @@ extension SQLParser {
   }
 
   /// UNION and EXCEPT at level 1, INTERSECT at level 2, to the left.
-  private mutating func parseSetOperations(_ left: inout Query, above level: Int) throws(SyntaxError) {
+  private mutating func parseSetOperations(_ left: inout Query, above level: Int) throws(SQLError) {
     while true {
       let kind: Syntax.SetOperation.Kind
       let found: Int
@@ -67,7 +67,7 @@ extension SQLParser {
   }
 
   /// ORDER BY, LIMIT, OFFSET, FETCH, FOR UPDATE: attached to `query`, which may have been parenthesised with its own.
-  private mutating func parseQueryTail(_ query: inout Query) throws(SyntaxError) {
+  private mutating func parseQueryTail(_ query: inout Query) throws(SQLError) {
     if at(.order) {
       let position = position(of: Int(after(peek()).start))
       let order = try parseOrderBy()
@@ -94,11 +94,11 @@ extension SQLParser {
     }
   }
 
-  func refused(_ message: String, _ position: Int?) -> SyntaxError {
-    SyntaxError(.syntaxError, message, position: position)
+  func refused(_ message: String, _ position: Int?) -> SQLError {
+    SQLError(.syntaxError, message, position: position)
   }
 
-  private func checkTies(_ query: Query) throws(SyntaxError) {
+  private func checkTies(_ query: Query) throws(SQLError) {
     guard let limit = query.limit, limit.withTies else { return }
     if query.orderBy.isEmpty { throw refused("WITH TIES cannot be specified without ORDER BY clause", nil) }
     for lock in query.locking where lock.wait == .skipLocked {
@@ -107,7 +107,7 @@ extension SQLParser {
   }
 
   /// `LIMIT n`, `OFFSET n`, `FETCH FIRST n ROWS ONLY`, a limit and an offset in either order.
-  private mutating func parseLimits(_ query: inout Query) throws(SyntaxError) {
+  private mutating func parseLimits(_ query: inout Query) throws(SQLError) {
     var sawLimit = false
     var sawOffset = false
     while true {
@@ -132,19 +132,19 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseLimit() throws(SyntaxError) -> Syntax.Limit {
+  private mutating func parseLimit() throws(SQLError) -> Syntax.Limit {
     let position = here
     try expect(.limit)
     let count = take(.all) ? nil : try parseExpression()
     if at(.comma) {
-      throw SyntaxError(
+      throw SQLError(
         .syntaxError, "LIMIT #,# syntax is not supported", hint: "Use separate LIMIT and OFFSET clauses.",
         position: position)
     }
     return Syntax.Limit(count: count, position: position)
   }
 
-  private mutating func parseFetchFirst() throws(SyntaxError) -> Syntax.Limit {
+  private mutating func parseFetchFirst() throws(SQLError) -> Syntax.Limit {
     let position = here
     try expect(.fetch)
     guard take(.first) || take(.next) else { throw unexpected() }
@@ -164,7 +164,7 @@ extension SQLParser {
     return Syntax.Limit(count: count, withTies: true, position: position)
   }
 
-  private mutating func parseLocking() throws(SyntaxError) -> Syntax.Locking {
+  private mutating func parseLocking() throws(SQLError) -> Syntax.Locking {
     let position = here
     try expect(.for)
     let strength: Syntax.Locking.Strength
@@ -184,7 +184,7 @@ extension SQLParser {
     }
     advance()
     var lock = Syntax.Locking(strength: strength, position: position)
-    if take(.of) { lock.tables = try list { (parser) throws(SyntaxError) in try parser.parseQualifiedName() } }
+    if take(.of) { lock.tables = try list { (parser) throws(SQLError) in try parser.parseQualifiedName() } }
     if take(.nowait) {
       lock.wait = .noWait
     } else if at(.skip) {
@@ -197,7 +197,7 @@ extension SQLParser {
 
   // MARK: SELECT
 
-  private mutating func parseSelect() throws(SyntaxError) -> Syntax.Select {
+  private mutating func parseSelect() throws(SQLError) -> Syntax.Select {
     let mayHaveInto = allowsInto
     allowsInto = false
     let outer = mayBeLabel
@@ -213,16 +213,16 @@ extension SQLParser {
     if select.distinct != nil || beginsTarget() { select.targets = try parseTargets() }
     if at(.into) {
       guard mayHaveInto else {
-        throw SyntaxError(.syntaxError, "SELECT ... INTO is not allowed here", position: here)
+        throw SQLError(.syntaxError, "SELECT ... INTO is not allowed here", position: here)
       }
       into = try parseInto()
     }
-    if take(.from) { select.from = try list { (parser) throws(SyntaxError) in try parser.parseTableReference() } }
+    if take(.from) { select.from = try list { (parser) throws(SQLError) in try parser.parseTableReference() } }
     if take(.where) { select.condition = try parseExpression() }
     if at(.group) { try parseGroupBy(&select) }
     if take(.having) { select.having = try parseExpression() }
     if take(.window) {
-      select.windows = try list { (parser) throws(SyntaxError) in
+      select.windows = try list { (parser) throws(SQLError) in
         let name = try parser.parseName()
         try parser.expect(.as)
         return Syntax.NamedWindow(name: name, window: try parser.parseWindow())
@@ -246,7 +246,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseInto() throws(SyntaxError) -> IntoClause {
+  private mutating func parseInto() throws(SQLError) -> IntoClause {
     try expect(.into)
     let persistence = try parsePersistence()
     _ = take(.table)
@@ -254,7 +254,7 @@ extension SQLParser {
   }
 
   /// `TEMP`, `LOCAL TEMPORARY`, `UNLOGGED`, or nothing.
-  mutating func parsePersistence() throws(SyntaxError) -> Syntax.Persistence {
+  mutating func parsePersistence() throws(SQLError) -> Syntax.Persistence {
     if at(.local) || at(.global) {
       guard peek().keyword == .temporary || peek().keyword == .temp else { return .permanent }
       advance()
@@ -264,11 +264,11 @@ extension SQLParser {
   }
 
   /// The items of a select or RETURNING list.
-  mutating func parseTargets() throws(SyntaxError) -> [Syntax.Target] {
-    try list { (parser) throws(SyntaxError) in try parser.parseTarget() }
+  mutating func parseTargets() throws(SQLError) -> [Syntax.Target] {
+    try list { (parser) throws(SQLError) in try parser.parseTarget() }
   }
 
-  private mutating func parseTarget() throws(SyntaxError) -> Syntax.Target {
+  private mutating func parseTarget() throws(SQLError) -> Syntax.Target {
     let position = here
     if take(.star) { return Syntax.Target(expression: Expression(.star([]), position), position: position) }
     let outer = mayBeLabel
@@ -288,15 +288,15 @@ extension SQLParser {
 
   // MARK: GROUP BY
 
-  private mutating func parseGroupBy(_ select: inout Syntax.Select) throws(SyntaxError) {
+  private mutating func parseGroupBy(_ select: inout Syntax.Select) throws(SQLError) {
     try expect(.group)
     try expect(.by)
     select.groupByDistinct = take(.distinct)
     if !select.groupByDistinct { _ = take(.all) }
-    select.groupBy = try list { (parser) throws(SyntaxError) in try parser.parseGroupingElement() }
+    select.groupBy = try list { (parser) throws(SQLError) in try parser.parseGroupingElement() }
   }
 
-  private mutating func parseGroupingElement() throws(SyntaxError) -> Syntax.GroupingElement {
+  private mutating func parseGroupingElement() throws(SQLError) -> Syntax.GroupingElement {
     if at(.leftParen), peek().kind == .rightParen {
       advance()
       advance()
@@ -313,8 +313,8 @@ extension SQLParser {
     if at(.grouping), peek().keyword == .sets {
       advance()
       advance()
-      return try nested { (parser) throws(SyntaxError) in
-        .sets(try parser.parenthesized { (parser) throws(SyntaxError) in try parser.parseGroupingElement() })
+      return try nested { (parser) throws(SQLError) in
+        .sets(try parser.parenthesized { (parser) throws(SQLError) in try parser.parseGroupingElement() })
       }
     }
     return .expression(try parseExpression())
@@ -323,13 +323,13 @@ extension SQLParser {
   // MARK: ORDER BY
 
   /// `ORDER BY …`: current is ORDER.
-  mutating func parseOrderBy() throws(SyntaxError) -> [Syntax.SortItem] {
+  mutating func parseOrderBy() throws(SQLError) -> [Syntax.SortItem] {
     try expect(.order)
     try expect(.by)
-    return try list { (parser) throws(SyntaxError) in try parser.parseSortItem() }
+    return try list { (parser) throws(SQLError) in try parser.parseSortItem() }
   }
 
-  private mutating func parseSortItem() throws(SyntaxError) -> Syntax.SortItem {
+  private mutating func parseSortItem() throws(SQLError) -> Syntax.SortItem {
     var item = Syntax.SortItem(expression: try parseExpression())
     if take(.using) {
       item.direction = .using(at(.operator) ? try parseQualifiedOperator() : try parseSortOperator())
@@ -342,12 +342,12 @@ extension SQLParser {
     return item
   }
 
-  private mutating func parseSortOperator() throws(SyntaxError) -> Syntax.OperatorName {
+  private mutating func parseSortOperator() throws(SQLError) -> Syntax.OperatorName {
     guard isOperator(token) else { throw unexpected() }
     return takeOperator()
   }
 
-  mutating func parseNulls() throws(SyntaxError) -> Syntax.SortItem.Nulls? {
+  mutating func parseNulls() throws(SQLError) -> Syntax.SortItem.Nulls? {
     guard at(.nulls) else { return nil }
     switch peek().keyword {
     case .first:

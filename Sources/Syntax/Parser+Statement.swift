@@ -1,7 +1,7 @@
 /// Which statement it is.
 extension SQLParser {
   /// A statement of a script.
-  mutating func parseTopStatement() throws(SyntaxError) -> Statement {
+  mutating func parseTopStatement() throws(SQLError) -> Statement {
     depth = 0
     height = 0
     into = nil
@@ -11,7 +11,7 @@ extension SQLParser {
     allowsInto = false
     guard let clause = into else { return statement }
     guard case .query(let query) = statement else {
-      throw SyntaxError(.syntaxError, "SELECT ... INTO is not allowed here", position: clause.name.position)
+      throw SQLError(.syntaxError, "SELECT ... INTO is not allowed here", position: clause.name.position)
     }
     return .createTableAs(
       Syntax.CreateTableAs(
@@ -19,7 +19,7 @@ extension SQLParser {
   }
 
   /// Any statement, also within EXPLAIN.
-  mutating func parseStatement() throws(SyntaxError) -> Statement {
+  mutating func parseStatement() throws(SQLError) -> Statement {
     guard let keyword = token.keyword else {
       if at(.leftParen) { return .query(try parseQuery()) }
       throw unexpected()
@@ -44,7 +44,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseSessionStatement(_ keyword: Keyword) throws(SyntaxError) -> Statement {
+  private mutating func parseSessionStatement(_ keyword: Keyword) throws(SQLError) -> Statement {
     switch keyword {
     case .begin, .start, .commit, .end, .rollback, .abort, .savepoint, .release: return try parseTransaction()
     case .set: return try parseSet()
@@ -86,7 +86,7 @@ extension SQLParser {
   }
 
   /// PostgreSQL's statements that we do not have; anything else is a syntax error.
-  private mutating func refusedStatement(_ keyword: Keyword) -> SyntaxError {
+  private mutating func refusedStatement(_ keyword: Keyword) -> SQLError {
     switch keyword {
     case .cluster, .load, .security, .import:
       var name = keyword.text.uppercased()
@@ -102,7 +102,7 @@ extension SQLParser {
 
   // MARK: EXPLAIN, VACUUM, REINDEX
 
-  private mutating func parseExplain() throws(SyntaxError) -> Statement {
+  private mutating func parseExplain() throws(SQLError) -> Statement {
     let position = here
     try expect(.explain)
     var options: [Option] = []
@@ -118,11 +118,11 @@ extension SQLParser {
         advance()
       }
     }
-    let statement = try nested { (parser) throws(SyntaxError) in try parser.parseExplainable() }
+    let statement = try nested { (parser) throws(SQLError) in try parser.parseExplainable() }
     return .explain(Syntax.Explain(options: options, statement: statement, position: position))
   }
 
-  private mutating func parseExplainable() throws(SyntaxError) -> Statement {
+  private mutating func parseExplainable() throws(SQLError) -> Statement {
     switch token.keyword {
     case .select, .values, .table, .with, .insert, .update, .delete, .merge, .execute, .declare, nil:
       // `EXPLAIN SELECT … INTO` explains the making of a table.
@@ -139,14 +139,14 @@ extension SQLParser {
       let place = here
       let statement = try parseCreate()
       guard case .createTableAs = statement else {
-        throw SyntaxError(.syntaxError, "syntax error at or near \"create\"", position: place)
+        throw SQLError(.syntaxError, "syntax error at or near \"create\"", position: place)
       }
       return statement
     default: throw unexpected()
     }
   }
 
-  private mutating func parseVacuum() throws(SyntaxError) -> Statement {
+  private mutating func parseVacuum() throws(SQLError) -> Statement {
     let position = here
     let isVacuum = at(.vacuum)
     advance()
@@ -166,15 +166,15 @@ extension SQLParser {
     return .vacuum(vacuum)
   }
 
-  private mutating func parseVacuumTables() throws(SyntaxError) -> [Syntax.Vacuum.Table] {
+  private mutating func parseVacuumTables() throws(SQLError) -> [Syntax.Vacuum.Table] {
     guard isColumnName(token) else { return [] }
-    return try list { (parser) throws(SyntaxError) in
+    return try list { (parser) throws(SQLError) in
       let name = try parser.parseQualifiedName()
       return Syntax.Vacuum.Table(name: name, columns: try parser.parseOptionalNameList())
     }
   }
 
-  private mutating func parseReindex() throws(SyntaxError) -> Statement {
+  private mutating func parseReindex() throws(SQLError) -> Statement {
     let position = here
     try expect(.reindex)
     let options = at(.leftParen) ? try parseUtilityOptions() : []
@@ -196,11 +196,11 @@ extension SQLParser {
 
   // MARK: TRUNCATE, COMMENT
 
-  private mutating func parseTruncate() throws(SyntaxError) -> Statement {
+  private mutating func parseTruncate() throws(SQLError) -> Statement {
     let position = here
     try expect(.truncate)
     _ = take(.table)
-    let tables = try list { (parser) throws(SyntaxError) in try parser.parseRelationName() }
+    let tables = try list { (parser) throws(SQLError) in try parser.parseRelationName() }
     var truncate = Syntax.Truncate(tables: tables, position: position)
     if at(.restart) || at(.continue) {
       truncate.restartIdentity = at(.restart)
@@ -211,7 +211,7 @@ extension SQLParser {
     return .truncate(truncate)
   }
 
-  private mutating func parseComment() throws(SyntaxError) -> Statement {
+  private mutating func parseComment() throws(SQLError) -> Statement {
     let position = here
     try expect(.comment)
     try expect(.on)

@@ -1,7 +1,7 @@
 /// CREATE TABLE: columns, constraints, CREATE TABLE AS.
 extension SQLParser {
   /// After CREATE and the persistence: current is TABLE.
-  mutating func parseCreateTable(_ persistence: Syntax.Persistence, _ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateTable(_ persistence: Syntax.Persistence, _ position: Int) throws(SQLError) -> Statement {
     try expect(.table)
     let ifNotExists = try takeIfNotExists()
     let name = try parseQualifiedName()
@@ -21,13 +21,13 @@ extension SQLParser {
         isDefinition = true
         advance()
         if !at(.rightParen) {
-          table.elements = try list { (parser) throws(SyntaxError) in try parser.parseTableElement() }
+          table.elements = try list { (parser) throws(SQLError) in try parser.parseTableElement() }
         }
         try expect(.rightParen)
       }
       if names.isEmpty, take(.inherits) {
         try expect(.leftParen)
-        table.inherits = try list { (parser) throws(SyntaxError) in try parser.parseQualifiedName() }
+        table.inherits = try list { (parser) throws(SQLError) in try parser.parseQualifiedName() }
         try expect(.rightParen)
       }
     }
@@ -43,7 +43,7 @@ extension SQLParser {
   }
 
   /// `WITH (…)`, `ON COMMIT …`, TABLESPACE.
-  private mutating func parseTableOptions() throws(SyntaxError) -> ([Option], Syntax.CreateTable.OnCommit?) {
+  private mutating func parseTableOptions() throws(SQLError) -> ([Option], Syntax.CreateTable.OnCommit?) {
     var options: [Option] = []
     var onCommit: Syntax.CreateTable.OnCommit?
     if take(.with) {
@@ -66,7 +66,7 @@ extension SQLParser {
     return (options, onCommit)
   }
 
-  private mutating func parseCreateTableAs(_ table: Syntax.CreateTable, _ names: [Name]) throws(SyntaxError)
+  private mutating func parseCreateTableAs(_ table: Syntax.CreateTable, _ names: [Name]) throws(SQLError)
     -> Statement
   {
     try expect(.as)
@@ -79,14 +79,14 @@ extension SQLParser {
         position: table.position))
   }
 
-  mutating func parseWithData() throws(SyntaxError) -> Bool {
+  mutating func parseWithData() throws(SQLError) -> Bool {
     guard take(.with) else { return true }
     let withData = !take(.no)
     try expect(.data)
     return withData
   }
 
-  private mutating func parseTableElement() throws(SyntaxError) -> Syntax.CreateTable.Element {
+  private mutating func parseTableElement() throws(SQLError) -> Syntax.CreateTable.Element {
     switch token.keyword {
     case .like: return .like(try parseLikeClause())
     default:
@@ -103,7 +103,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseLikeClause() throws(SyntaxError) -> Syntax.LikeClause {
+  private mutating func parseLikeClause() throws(SQLError) -> Syntax.LikeClause {
     let position = here
     try expect(.like)
     var like = Syntax.LikeClause(table: try parseQualifiedName(), position: position)
@@ -121,7 +121,7 @@ extension SQLParser {
 
   // MARK: Columns
 
-  mutating func parseColumnDefinition() throws(SyntaxError) -> Syntax.ColumnDefinition {
+  mutating func parseColumnDefinition() throws(SQLError) -> Syntax.ColumnDefinition {
     let name = try parseName()
     var column = Syntax.ColumnDefinition(name: name, type: try parseTypeName())
     if take(.storage) { column.hints.append(try parseStorage()) }
@@ -132,7 +132,7 @@ extension SQLParser {
         let position = here
         advance()
         if column.collation != nil {
-          throw SyntaxError(.syntaxError, "multiple COLLATE clauses not allowed", position: position)
+          throw SQLError(.syntaxError, "multiple COLLATE clauses not allowed", position: position)
         }
         column.collation = try parseAnyName()
       } else if let constraint = try parseColumnConstraint() {
@@ -140,7 +140,7 @@ extension SQLParser {
       } else if at(.deferrable) || at(.initially) || (at(.not) && peek().keyword == .deferrable) {
         guard !column.constraints.isEmpty else {
           let word = take(.not) ? "NOT DEFERRABLE" : at(.initially) ? "INITIALLY DEFERRED" : "DEFERRABLE"
-          throw SyntaxError(.syntaxError, "misplaced \(word) clause", position: here)
+          throw SQLError(.syntaxError, "misplaced \(word) clause", position: here)
         }
         let last = column.constraints.count - 1
         column.constraints[last].deferral = try parseDeferral(of: column.constraints[last])
@@ -153,18 +153,18 @@ extension SQLParser {
   }
 
   /// The attributes behind a column's constraint; PostgreSQL takes them for a foreign, unique or primary key.
-  private mutating func parseDeferral(of constraint: Syntax.ColumnConstraint) throws(SyntaxError) -> Syntax.Deferral {
+  private mutating func parseDeferral(of constraint: Syntax.ColumnConstraint) throws(SQLError) -> Syntax.Deferral {
     let position = here
     let deferral = try parseConstraintAttributes(allowsNotValid: false).deferral
     switch constraint.kind {
     case .references, .unique, .primaryKey: return deferral
     default:
       if !deferral.deferrable { return deferral }
-      throw SyntaxError(.syntaxError, "misplaced DEFERRABLE clause", position: position)
+      throw SQLError(.syntaxError, "misplaced DEFERRABLE clause", position: position)
     }
   }
 
-  mutating func parseColumnConstraint() throws(SyntaxError) -> Syntax.ColumnConstraint? {
+  mutating func parseColumnConstraint() throws(SQLError) -> Syntax.ColumnConstraint? {
     let position = here
     var name: Name?
     if at(.constraint) {
@@ -178,7 +178,7 @@ extension SQLParser {
     return Syntax.ColumnConstraint(name: name, kind: kind, position: position)
   }
 
-  private mutating func parseColumnConstraintKind() throws(SyntaxError) -> Syntax.ColumnConstraint.Kind? {
+  private mutating func parseColumnConstraintKind() throws(SQLError) -> Syntax.ColumnConstraint.Kind? {
     switch token.keyword {
     case .not:
       guard peek().keyword == .null else { return nil }
@@ -211,7 +211,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseGenerated() throws(SyntaxError) -> Syntax.ColumnConstraint.Kind {
+  private mutating func parseGenerated() throws(SQLError) -> Syntax.ColumnConstraint.Kind {
     try expect(.generated)
     let position = here
     let always = take(.always)
@@ -226,13 +226,13 @@ extension SQLParser {
     try expect(.rightParen)
     try expect(.stored)
     if !always {
-      throw SyntaxError(.syntaxError, "for a generated column, GENERATED ALWAYS must be specified", position: position)
+      throw SQLError(.syntaxError, "for a generated column, GENERATED ALWAYS must be specified", position: position)
     }
     return .generated(expression)
   }
 
   /// `( sequence options )`, if there is a parenthesis.
-  mutating func parseIdentityOptions() throws(SyntaxError) -> [Syntax.SequenceOption] {
+  mutating func parseIdentityOptions() throws(SQLError) -> [Syntax.SequenceOption] {
     guard take(.leftParen) else { return [] }
     let options = try parseSequenceOptions()
     if options.isEmpty { throw unexpected() }
@@ -240,7 +240,7 @@ extension SQLParser {
     return options
   }
 
-  mutating func parseNullsNotDistinct() throws(SyntaxError) -> Bool {
+  mutating func parseNullsNotDistinct() throws(SQLError) -> Bool {
     guard at(.nulls) else { return false }
     advance()
     let not = take(.not)
@@ -249,7 +249,7 @@ extension SQLParser {
   }
 
   /// `WITH (…)`, `USING INDEX TABLESPACE` behind a unique or primary key.
-  mutating func parseIndexParameters() throws(SyntaxError) -> [Option] {
+  mutating func parseIndexParameters() throws(SQLError) -> [Option] {
     var options: [Option] = []
     if at(.with), peek().kind == .leftParen {
       advance()
@@ -265,16 +265,16 @@ extension SQLParser {
   }
 
   /// `TABLESPACE pg_default`: all lies there.
-  mutating func skipTablespace() throws(SyntaxError) {
+  mutating func skipTablespace() throws(SQLError) {
     guard take(.tablespace) else { return }
     let name = try parseName()
     guard name.text == "pg_default" else {
-      throw SyntaxError(
+      throw SQLError(
         .undefinedObject, "tablespace \"\(name.text)\" does not exist", position: name.position)
     }
   }
 
-  mutating func parseReference() throws(SyntaxError) -> Syntax.Reference {
+  mutating func parseReference() throws(SQLError) -> Syntax.Reference {
     try expect(.references)
     var reference = Syntax.Reference(table: try parseQualifiedName())
     reference.columns = try parseOptionalNameList()
@@ -309,7 +309,7 @@ extension SQLParser {
     return reference
   }
 
-  private mutating func parseReferenceAction(isDelete: Bool) throws(SyntaxError) -> Syntax.Reference.Action {
+  private mutating func parseReferenceAction(isDelete: Bool) throws(SQLError) -> Syntax.Reference.Action {
     if take(.no) {
       try expect(.action)
       return .noAction
@@ -323,7 +323,7 @@ extension SQLParser {
     let position = here
     let columns = try parseOptionalNameList()
     if !columns.isEmpty, !isDelete {
-      throw SyntaxError(
+      throw SQLError(
         .featureNotSupported,
         "a column list with \(isNull ? "SET NULL" : "SET DEFAULT") is only supported for ON DELETE actions",
         position: position)
@@ -333,7 +333,7 @@ extension SQLParser {
 
   // MARK: Table constraints
 
-  mutating func parseTableConstraint() throws(SyntaxError) -> Syntax.TableConstraint {
+  mutating func parseTableConstraint() throws(SQLError) -> Syntax.TableConstraint {
     let position = here
     let name = take(.constraint) ? try parseName() : nil
     let place = here
@@ -361,11 +361,11 @@ extension SQLParser {
     return constraint
   }
 
-  private func misplaced(_ kind: String, _ attribute: String, _ position: Int) -> SyntaxError {
-    SyntaxError(.featureNotSupported, "\(kind) constraints cannot be marked \(attribute)", position: position)
+  private func misplaced(_ kind: String, _ attribute: String, _ position: Int) -> SQLError {
+    SQLError(.featureNotSupported, "\(kind) constraints cannot be marked \(attribute)", position: position)
   }
 
-  private mutating func parseTableConstraintKind() throws(SyntaxError) -> Syntax.TableConstraint.Kind {
+  private mutating func parseTableConstraintKind() throws(SQLError) -> Syntax.TableConstraint.Kind {
     switch token.keyword {
     case .check:
       advance()
@@ -398,7 +398,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseExistingIndex() throws(SyntaxError) -> Name {
+  private mutating func parseExistingIndex() throws(SQLError) -> Name {
     try expect(.using)
     try expect(.index)
     return try parseName()
@@ -411,7 +411,7 @@ extension SQLParser {
   }
 
   /// `[NOT] DEFERRABLE`, `INITIALLY …`, `NOT VALID`, `NO INHERIT`, in any order and without contradiction.
-  mutating func parseConstraintAttributes(allowsNotValid: Bool) throws(SyntaxError) -> ConstraintAttributes {
+  mutating func parseConstraintAttributes(allowsNotValid: Bool) throws(SQLError) -> ConstraintAttributes {
     var result = ConstraintAttributes()
     var deferrable: Bool?
     var initially: Bool?
@@ -446,7 +446,7 @@ extension SQLParser {
         }
         break
       }
-      if isConflict { throw SyntaxError(.syntaxError, "conflicting constraint properties", position: position) }
+      if isConflict { throw SQLError(.syntaxError, "conflicting constraint properties", position: position) }
     }
     result.deferral.initiallyDeferred = initially == true
     result.deferral.deferrable = deferrable ?? (initially == true)

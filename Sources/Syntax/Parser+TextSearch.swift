@@ -1,7 +1,7 @@
 /// CREATE and ALTER TEXT SEARCH CONFIGURATION. DROP is in Parser+Absent.swift.
 extension SQLParser {
   /// After CREATE or ALTER.
-  private mutating func parseSearchName(_ verb: String, _ position: Int) throws(SyntaxError) -> QualifiedName {
+  private mutating func parseSearchName(_ verb: String, _ position: Int) throws(SQLError) -> QualifiedName {
     guard peek().keyword == .search else { throw unexpected() }
     advance()
     advance()
@@ -13,10 +13,10 @@ extension SQLParser {
     return try parseAnyName()
   }
 
-  mutating func parseCreateSearch(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateSearch(_ position: Int) throws(SQLError) -> Statement {
     let name = try parseSearchName("CREATE", position)
     var (parser, model): (QualifiedName?, QualifiedName?)
-    _ = try parenthesized { (reader) throws(SyntaxError) in
+    _ = try parenthesized { (reader) throws(SQLError) in
       let option = try reader.parseLabel()
       try reader.expect(.equals)
       // `default` is a reserved word, and the name of the parser.
@@ -24,27 +24,27 @@ extension SQLParser {
       switch option {
       case "parser": parser = value
       case "copy": model = value
-      default: throw SyntaxError(.syntaxError, "text search configuration parameter \"\(option)\" not recognized")
+      default: throw SQLError(.syntaxError, "text search configuration parameter \"\(option)\" not recognized")
       }
     }
     if parser != nil, model != nil {
-      throw SyntaxError(.syntaxError, "cannot specify both PARSER and COPY options")
+      throw SQLError(.syntaxError, "cannot specify both PARSER and COPY options")
     }
     if parser == nil, model == nil {
-      throw SyntaxError(SQLState(rawValue: "42P17"), "text search parser is required")
+      throw SQLError(SQLState(rawValue: "42P17"), "text search parser is required")
     }
     return .searchConfiguration(
       Syntax.SearchConfigurationChange(
         name: name, action: parser.map { .create(parser: $0) } ?? .copy(model!), position: position))
   }
 
-  mutating func parseAlterSearch(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterSearch(_ position: Int) throws(SQLError) -> Statement {
     let name = try parseSearchName("ALTER", position)
     return .searchConfiguration(
       Syntax.SearchConfigurationChange(name: name, action: try parseSearchAction(), position: position))
   }
 
-  private mutating func parseSearchAction() throws(SyntaxError) -> Syntax.SearchConfigurationChange.Action {
+  private mutating func parseSearchAction() throws(SQLError) -> Syntax.SearchConfigurationChange.Action {
     switch token.keyword {
     case .rename:
       advance()
@@ -80,15 +80,15 @@ extension SQLParser {
   }
 
   /// `FOR word, asciiword`.
-  private mutating func parseTokenKinds() throws(SyntaxError) -> [String] {
+  private mutating func parseTokenKinds() throws(SQLError) -> [String] {
     try expect(.for)
-    return try list { (parser) throws(SyntaxError) in try parser.parseName().text }
+    return try list { (parser) throws(SQLError) in try parser.parseName().text }
   }
 
   /// `WITH unaccent, simple`.
-  private mutating func parseDictionaries() throws(SyntaxError) -> [QualifiedName] {
+  private mutating func parseDictionaries() throws(SQLError) -> [QualifiedName] {
     try expect(.with)
-    return try list { (parser) throws(SyntaxError) in try parser.parseAnyName() }
+    return try list { (parser) throws(SQLError) in try parser.parseAnyName() }
   }
 }
 

@@ -2,18 +2,18 @@
 extension SQLParser {
   // MARK: WITH
 
-  mutating func parseWith() throws(SyntaxError) -> Syntax.With {
+  mutating func parseWith() throws(SQLError) -> Syntax.With {
     let position = here
     let mayHaveInto = allowsInto
     allowsInto = false
     defer { allowsInto = mayHaveInto }
     try expect(.with)
     let recursive = take(.recursive)
-    let tables = try list { (parser) throws(SyntaxError) in try parser.parseCommonTable() }
+    let tables = try list { (parser) throws(SQLError) in try parser.parseCommonTable() }
     return Syntax.With(recursive: recursive, tables: tables, position: position)
   }
 
-  private mutating func parseCommonTable() throws(SyntaxError) -> Syntax.CommonTable {
+  private mutating func parseCommonTable() throws(SQLError) -> Syntax.CommonTable {
     let name = try parseName()
     let columns = try parseOptionalNameList()
     try expect(.as)
@@ -33,21 +33,21 @@ extension SQLParser {
     return table
   }
 
-  private mutating func parseSearch() throws(SyntaxError) -> Syntax.SearchClause {
+  private mutating func parseSearch() throws(SQLError) -> Syntax.SearchClause {
     try expect(.search)
     guard at(.depth) || at(.breadth) else { throw unexpected() }
     let isBreadthFirst = at(.breadth)
     advance()
     try expect(.first)
     try expect(.by)
-    let columns = try list { (parser) throws(SyntaxError) in try parser.parseName() }
+    let columns = try list { (parser) throws(SQLError) in try parser.parseName() }
     try expect(.set)
     return Syntax.SearchClause(isBreadthFirst: isBreadthFirst, columns: columns, sequence: try parseName())
   }
 
-  private mutating func parseCycle() throws(SyntaxError) -> Syntax.CycleClause {
+  private mutating func parseCycle() throws(SQLError) -> Syntax.CycleClause {
     try expect(.cycle)
-    let columns = try list { (parser) throws(SyntaxError) in try parser.parseName() }
+    let columns = try list { (parser) throws(SQLError) in try parser.parseName() }
     try expect(.set)
     let mark = try parseName()
     var values: [Expression]?
@@ -61,8 +61,8 @@ extension SQLParser {
   }
 
   /// SELECT, INSERT, UPDATE or DELETE: `PreparableStmt`.
-  mutating func parsePreparable() throws(SyntaxError) -> Statement {
-    try nested { (parser) throws(SyntaxError) in
+  mutating func parsePreparable() throws(SQLError) -> Statement {
+    try nested { (parser) throws(SQLError) in
       switch parser.token.keyword {
       case .insert: return .insert(try parser.parseInsert(with: nil))
       case .update: return .update(try parser.parseUpdate(with: nil))
@@ -75,7 +75,7 @@ extension SQLParser {
   }
 
   /// A statement that begins with WITH.
-  mutating func parseWithStatement() throws(SyntaxError) -> Statement {
+  mutating func parseWithStatement() throws(SQLError) -> Statement {
     let position = here
     let with = try parseWith()
     switch token.keyword {
@@ -95,7 +95,7 @@ extension SQLParser {
   // MARK: Windows
 
   /// `( [name] [PARTITION BY …] [ORDER BY …] [frame] )`.
-  mutating func parseWindow() throws(SyntaxError) -> Syntax.Window {
+  mutating func parseWindow() throws(SQLError) -> Syntax.Window {
     let position = here
     try expect(.leftParen)
     var window = Syntax.Window(position: position)
@@ -107,7 +107,7 @@ extension SQLParser {
     if at(.partition) {
       advance()
       try expect(.by)
-      window.partitionBy = try list { (parser) throws(SyntaxError) in try parser.parseExpression() }
+      window.partitionBy = try list { (parser) throws(SQLError) in try parser.parseExpression() }
     }
     if at(.order) { window.orderBy = try parseOrderBy() }
     switch token.keyword {
@@ -120,7 +120,7 @@ extension SQLParser {
     return window
   }
 
-  private mutating func parseFrame(_ mode: Syntax.WindowFrame.Mode) throws(SyntaxError) -> Syntax.WindowFrame {
+  private mutating func parseFrame(_ mode: Syntax.WindowFrame.Mode) throws(SQLError) -> Syntax.WindowFrame {
     var frame = Syntax.WindowFrame(mode: mode, start: .currentRow, position: here)
     advance()
     let isBetween = take(.between)
@@ -148,7 +148,7 @@ extension SQLParser {
     return frame
   }
 
-  private mutating func parseFrameBound() throws(SyntaxError) -> Syntax.WindowFrame.Bound {
+  private mutating func parseFrameBound() throws(SQLError) -> Syntax.WindowFrame.Bound {
     if at(.unbounded), peek().keyword == .preceding || peek().keyword == .following {
       advance()
       defer { advance() }
@@ -162,9 +162,9 @@ extension SQLParser {
   }
 
   /// The frames that PostgreSQL's grammar refuses.
-  private func checkFrame(_ frame: Syntax.WindowFrame, start: Int, end place: Int) throws(SyntaxError) {
-    func refuse(_ message: String, _ position: Int) -> SyntaxError {
-      SyntaxError(.windowingError, message, position: position)
+  private func checkFrame(_ frame: Syntax.WindowFrame, start: Int, end place: Int) throws(SQLError) {
+    func refuse(_ message: String, _ position: Int) -> SQLError {
+      SQLError(.windowingError, message, position: position)
     }
     switch frame.start {
     case .unboundedFollowing: throw refuse("frame start cannot be UNBOUNDED FOLLOWING", start)

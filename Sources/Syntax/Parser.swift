@@ -47,12 +47,12 @@ package struct SQLParser {
   /// - Parameter escapes: `'…'` is read as `E'…'`: standard_conforming_strings is off.
   /// - Throws: 42601, 42602, 0A000, 22021, 22025, 42P02, 54000, 54001, with the position.
   package static func parse(_ script: String, escapes: Bool = false) throws(SQLError) -> [Syntax.ParsedStatement] {
-    try parsing(bytes(script), escapes: escapes) { (parser) throws(SyntaxError) in try parser.parseScript() }
+    try parsing(bytes(script), escapes: escapes) { (parser) throws(SQLError) in try parser.parseScript() }
   }
 
   /// All statements of a script in UTF-8, as it comes from a client.
   package static func parse(utf8 script: [UInt8]) throws(SQLError) -> [Syntax.ParsedStatement] {
-    try parsing(script) { (parser) throws(SyntaxError) in try parser.parseScript() }
+    try parsing(script) { (parser) throws(SQLError) in try parser.parseScript() }
   }
 
   /// The one statement of a text, or nil if there is none (white space, comments, semicolons).
@@ -72,7 +72,7 @@ package struct SQLParser {
 
   /// A value expression alone: a stored CHECK or DEFAULT.
   package static func parseExpression(_ text: String) throws(SQLError) -> Syntax.Expression {
-    try parsing(bytes(text)) { (parser) throws(SyntaxError) in
+    try parsing(bytes(text)) { (parser) throws(SQLError) in
       let expression = try parser.parseExpression()
       try parser.expectEnd()
       return expression
@@ -81,7 +81,7 @@ package struct SQLParser {
 
   /// A type name alone, as in `'numeric(10,2)'::regtype`.
   package static func parseTypeName(_ text: String) throws(SQLError) -> Syntax.TypeName {
-    try parsing(bytes(text)) { (parser) throws(SyntaxError) in
+    try parsing(bytes(text)) { (parser) throws(SQLError) in
       let type = try parser.parseTypeName()
       try parser.expectEnd()
       return type
@@ -90,7 +90,7 @@ package struct SQLParser {
 
   /// A possibly qualified name alone, as in `'s.t'::regclass`.
   package static func parseQualifiedName(_ text: String) throws(SQLError) -> Syntax.QualifiedName {
-    try parsing(bytes(text)) { (parser) throws(SyntaxError) in
+    try parsing(bytes(text)) { (parser) throws(SQLError) in
       let name = try parser.parseQualifiedName()
       try parser.expectEnd()
       return name
@@ -104,16 +104,11 @@ package struct SQLParser {
     return bytes
   }
 
-  /// Within the parser an error is a pointer (``SyntaxError``); outside it is a value.
   private static func parsing<Result>(
-    _ utf8: [UInt8], escapes: Bool = false, _ body: (inout SQLParser) throws(SyntaxError) -> Result
+    _ utf8: [UInt8], escapes: Bool = false, _ body: (inout SQLParser) throws(SQLError) -> Result
   ) throws(SQLError) -> Result {
-    do throws(SyntaxError) {
-      var parser = try SQLParser(utf8: utf8, escapes: escapes)
-      return try body(&parser)
-    } catch {
-      throw error.error
-    }
+    var parser = try SQLParser(utf8: utf8, escapes: escapes)
+    return try body(&parser)
   }
 
   private static func single(_ statements: [Syntax.ParsedStatement]) throws(SQLError) -> Syntax.ParsedStatement? {
@@ -126,9 +121,9 @@ package struct SQLParser {
 
   // MARK: Making one
 
-  init(utf8: [UInt8], escapes: Bool = false) throws(SyntaxError) {
+  init(utf8: [UInt8], escapes: Bool = false) throws(SQLError) {
     guard utf8.count <= Syntax.Limits.textBytes else {
-      throw SyntaxError(
+      throw SQLError(
         .programLimit, "statement is too long",
         detail: "It has \(utf8.count) bytes; \(Syntax.Limits.textBytes) are allowed.",
         hint: "Send the data with COPY, or in several statements.")
@@ -159,7 +154,7 @@ package struct SQLParser {
 
   // MARK: Scripts
 
-  private mutating func parseScript() throws(SyntaxError) -> [Syntax.ParsedStatement] {
+  private mutating func parseScript() throws(SQLError) -> [Syntax.ParsedStatement] {
     var statements: [Syntax.ParsedStatement] = []
     while true {
       while token.kind == .semicolon { advance() }
@@ -175,7 +170,7 @@ package struct SQLParser {
     }
   }
 
-  private mutating func expectEnd() throws(SyntaxError) {
+  private mutating func expectEnd() throws(SQLError) {
     guard token.kind == .end else { throw unexpected() }
   }
 
@@ -254,12 +249,12 @@ package struct SQLParser {
   }
 
   @inline(__always)
-  mutating func expect(_ keyword: Keyword) throws(SyntaxError) {
+  mutating func expect(_ keyword: Keyword) throws(SQLError) {
     guard take(keyword) else { throw unexpected() }
   }
 
   @inline(__always)
-  mutating func expect(_ kind: Token.Kind) throws(SyntaxError) {
+  mutating func expect(_ kind: Token.Kind) throws(SQLError) {
     guard take(kind) else { throw unexpected() }
   }
 
@@ -267,21 +262,21 @@ package struct SQLParser {
 
   /// The current token cannot stand here.
   @inline(never)
-  mutating func unexpected() -> SyntaxError { unexpected(token) }
+  mutating func unexpected() -> SQLError { unexpected(token) }
 
   @inline(never)
-  mutating func unexpected(_ token: Token) -> SyntaxError {
+  mutating func unexpected(_ token: Token) -> SQLError {
     let place = position(of: Int(token.start))
     switch token.kind {
-    case .end: return SyntaxError(.syntaxError, "syntax error at end of input", position: place)
+    case .end: return SQLError(.syntaxError, "syntax error at end of input", position: place)
     case .invalid: return fault(token, place)
     default:
       // What cannot be decoded is blamed for that first.
-      do throws(SyntaxError) {
+      do throws(SQLError) {
         if token.kind == .string { _ = try lexer.value(token) }
         if token.kind == .identifier { _ = try lexer.name(token) }
       } catch { return error }
-      return SyntaxError(.syntaxError, "syntax error at or near \"\(near(token))\"", position: place)
+      return SQLError(.syntaxError, "syntax error at or near \"\(near(token))\"", position: place)
     }
   }
 
@@ -296,11 +291,11 @@ package struct SQLParser {
     return lexer.string(start..<end)
   }
 
-  private func fault(_ token: Token, _ position: Int) -> SyntaxError {
+  private func fault(_ token: Token, _ position: Int) -> SQLError {
     let text = near(token)
-    func syntax(_ message: String) -> SyntaxError {
+    func syntax(_ message: String) -> SQLError {
       let place = text.isEmpty ? "at end of input" : "at or near \"\(text)\""
-      return SyntaxError(.syntaxError, "\(message) \(place)", position: position)
+      return SQLError(.syntaxError, "\(message) \(place)", position: position)
     }
     switch token.fault {
     case .unterminatedString: return syntax("unterminated quoted string")
@@ -320,20 +315,20 @@ package struct SQLParser {
   }
 
   /// A clause that we do not have (invariant 4).
-  func unsupported(_ clause: String, at position: Int, hint: String? = nil) -> SyntaxError {
-    SyntaxError(
+  func unsupported(_ clause: String, at position: Int, hint: String? = nil) -> SQLError {
+    SQLError(
       .featureNotSupported, "\(clause) \(clause.hasSuffix("s") ? "are" : "is") not supported", hint: hint,
       position: position)
   }
 
   /// A clause that we do not have and that begins with the current token.
-  mutating func unsupported(_ clause: String) -> SyntaxError { unsupported(clause, at: here) }
+  mutating func unsupported(_ clause: String) -> SQLError { unsupported(clause, at: here) }
 
   // MARK: Depth
 
   /// Runs `body` one level down: around everything that can hold itself.
   @inline(__always)
-  mutating func nested<Result>(_ body: (inout SQLParser) throws(SyntaxError) -> Result) throws(SyntaxError) -> Result {
+  mutating func nested<Result>(_ body: (inout SQLParser) throws(SQLError) -> Result) throws(SQLError) -> Result {
     depth += 1
     if depth > Syntax.Limits.depth || (depth & 7 == 0 && StackGuard.isLow) { throw tooDeep() }
     try spend(16)
@@ -348,19 +343,19 @@ package struct SQLParser {
 
   /// Counts steps of work (invariant 5).
   @inline(__always)
-  mutating func spend(_ steps: Int) throws(SyntaxError) {
-    if meter.isRaised(after: steps), canStop { throw .error(.interruption(StopSignal.current)) }
+  mutating func spend(_ steps: Int) throws(SQLError) {
+    if meter.isRaised(after: steps), canStop { throw .interruption(StopSignal.current) }
   }
 
   /// The tree grows by one level above what was parsed at this level.
   @inline(__always)
-  mutating func grow() throws(SyntaxError) {
+  mutating func grow() throws(SQLError) {
     height += 1
     if height > Syntax.Limits.depth { throw tooDeep() }
   }
 
-  private mutating func tooDeep() -> SyntaxError {
-    SyntaxError(
+  private mutating func tooDeep() -> SQLError {
+    SQLError(
       .tooComplex, "statement too complex", detail: "It nests deeper than \(Syntax.Limits.depth) levels.",
       hint: "Write long chains as lists (IN, ANY, VALUES), or split the statement.", position: here)
   }
@@ -369,7 +364,7 @@ package struct SQLParser {
 
   /// One or more items with commas between them.
   @inline(__always)
-  mutating func list<Item>(_ item: (inout SQLParser) throws(SyntaxError) -> Item) throws(SyntaxError) -> [Item] {
+  mutating func list<Item>(_ item: (inout SQLParser) throws(SQLError) -> Item) throws(SQLError) -> [Item] {
     var items = [try item(&self)]
     while take(.comma) { items.append(try item(&self)) }
     return items
@@ -377,31 +372,12 @@ package struct SQLParser {
 
   /// `( item, … )`.
   @inline(__always)
-  mutating func parenthesized<Item>(_ item: (inout SQLParser) throws(SyntaxError) -> Item) throws(SyntaxError) -> [Item]
-  {
+  mutating func parenthesized<Item>(_ item: (inout SQLParser) throws(SQLError) -> Item) throws(SQLError) -> [Item] {
     try expect(.leftParen)
     let items = try list(item)
     try expect(.rightParen)
     return items
   }
-}
-
-/// An ``SQLError`` behind a pointer: every call of the descent has room for one on the stack.
-indirect enum SyntaxError: Error {
-  case error(SQLError)
-
-  @inline(never)
-  init(_ state: SQLState, _ message: String, detail: String? = nil, hint: String? = nil, position: Int? = nil) {
-    self = .error(SQLError(state, message, detail: detail, hint: hint, position: position))
-  }
-
-  var error: SQLError {
-    switch self {
-    case .error(let error): error
-    }
-  }
-
-  var state: SQLState { error.state }
 }
 
 extension SQLParser {

@@ -29,7 +29,7 @@ extension Syntax {
 
 extension SQLParser {
   /// `PARTITION BY RANGE (a, (b + 1) int4_ops)`, if it stands here.
-  mutating func parsePartitionKey() throws(SyntaxError) -> Syntax.PartitionKey? {
+  mutating func parsePartitionKey() throws(SQLError) -> Syntax.PartitionKey? {
     guard at(.partition) else { return nil }
     let position = here
     advance()
@@ -38,7 +38,7 @@ extension SQLParser {
     return Syntax.PartitionKey(strategy: strategy, elements: try parseIndexElements(), position: position)
   }
 
-  mutating func parsePartitionBound() throws(SyntaxError) -> Syntax.PartitionBound {
+  mutating func parsePartitionBound() throws(SQLError) -> Syntax.PartitionBound {
     let position = here
     if take(.default) { return Syntax.PartitionBound(kind: .fallback, position: position) }
     try expect(.for)
@@ -57,50 +57,50 @@ extension SQLParser {
     return Syntax.PartitionBound(kind: kind, position: position)
   }
 
-  private mutating func parseBoundValues() throws(SyntaxError) -> [Expression] {
+  private mutating func parseBoundValues() throws(SQLError) -> [Expression] {
     try expect(.leftParen)
-    let values = try list { (parser) throws(SyntaxError) in try parser.parseExpression() }
+    let values = try list { (parser) throws(SQLError) in try parser.parseExpression() }
     try expect(.rightParen)
     return values
   }
 
   /// `(MODULUS 4, REMAINDER 0)`, in any order.
-  private mutating func parseModulus(_ position: Int) throws(SyntaxError) -> Syntax.PartitionBound.Kind {
+  private mutating func parseModulus(_ position: Int) throws(SQLError) -> Syntax.PartitionBound.Kind {
     try expect(.leftParen)
     var numbers: [String: Int] = [:]
     repeat {
       let place = here
       let name = try parseLabel()
       guard name == "modulus" || name == "remainder" else {
-        throw SyntaxError(.syntaxError, "unrecognized hash partition bound specification \"\(name)\"", position: place)
+        throw SQLError(.syntaxError, "unrecognized hash partition bound specification \"\(name)\"", position: place)
       }
       guard numbers[name] == nil else {
-        throw SyntaxError(
+        throw SQLError(
           .duplicateObject, "\(name) for hash partition provided more than once", position: place)
       }
       numbers[name] = try parseSignedInteger()
     } while take(.comma)
     try expect(.rightParen)
     for name in ["modulus", "remainder"] where numbers[name] == nil {
-      throw SyntaxError(.syntaxError, "\(name) for hash partition must be specified", position: position)
+      throw SQLError(.syntaxError, "\(name) for hash partition must be specified", position: position)
     }
     return .hash(modulus: numbers["modulus"] ?? 0, remainder: numbers["remainder"] ?? 0)
   }
 
   /// `PARTITION OF parent [(column constraints, …)] FOR VALUES …`: after the table's name.
-  mutating func parsePartitionOf(_ table: inout Syntax.CreateTable) throws(SyntaxError) {
+  mutating func parsePartitionOf(_ table: inout Syntax.CreateTable) throws(SQLError) {
     try expect(.partition)
     try expect(.of)
     let parent = try parseQualifiedName()
     if take(.leftParen) {
-      table.elements = try list { (parser) throws(SyntaxError) in try parser.parsePartitionElement() }
+      table.elements = try list { (parser) throws(SQLError) in try parser.parsePartitionElement() }
       try expect(.rightParen)
     }
     table.partitionOf = Syntax.PartitionOf(parent: parent, bound: try parsePartitionBound())
   }
 
   /// A constraint, or a column's own ones: `a [WITH OPTIONS] NOT NULL DEFAULT 1`.
-  private mutating func parsePartitionElement() throws(SyntaxError) -> Syntax.CreateTable.Element {
+  private mutating func parsePartitionElement() throws(SQLError) -> Syntax.CreateTable.Element {
     if isTableConstraint() { return .constraint(try parseTableConstraint()) }
     let name = try parseName()
     if take(.with) { try expect(.options) }

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// A five-character SQLSTATE, as PostgreSQL's appendix A lists them.
 ///
 /// Assigned once, where the error is raised; drivers and retry loops rely on the class (the first two characters).
@@ -12,48 +14,102 @@ package struct SQLState: RawRepresentable, Hashable, Sendable, CustomStringConve
 /// The scope is the statement: inside a transaction block the transaction is then failed until it is rolled back,
 /// as in PostgreSQL. `state` tells whether a retry helps (class 40).
 @usableFromInline package struct SQLError: Error, Hashable, Sendable {
+  private struct Fields: Hashable, Sendable {
+    var state: SQLState
+    var message: String
+    var detail: String?
+    var hint: String?
+    var position: Int?
+    var schema: String?
+    var table: String?
+    var column: String?
+    var constraint: String?
+    var conflict: Cause?
+    var context: [String] = []
+    var query: Query?
+    var isOfLeadership = false
+  }
+
+  /// One word is thrown in a register. A larger error has a place in the frame of each caller, and is copied behind each `try`.
+  private var fields: Boxed<Fields>
+
   /// The SQLSTATE.
-  package var state: SQLState
+  package var state: SQLState {
+    get { fields.value.state }
+    set { fields.value.state = newValue }
+  }
   /// One sentence without a final stop, lower case first, as PostgreSQL words it where it has the same error.
-  package var message: String
+  package var message: String {
+    get { fields.value.message }
+    set { fields.value.message = newValue }
+  }
   /// More facts: the values, the other transaction, the constraint.
-  package var detail: String?
+  package var detail: String? {
+    get { fields.value.detail }
+    set { fields.value.detail = newValue }
+  }
   /// What to do about it.
-  package var hint: String?
+  package var hint: String? {
+    get { fields.value.hint }
+    set { fields.value.hint = newValue }
+  }
   /// The 1-based position in the statement's text, counted in Unicode scalars, where the error was noticed.
-  package var position: Int?
+  package var position: Int? {
+    get { fields.value.position }
+    set { fields.value.position = newValue }
+  }
   /// The names of what the error is about, where they are known.
-  package var schema: String?
-  package var table: String?
-  package var column: String?
-  package var constraint: String?
+  package var schema: String? {
+    get { fields.value.schema }
+    set { fields.value.schema = newValue }
+  }
+  package var table: String? {
+    get { fields.value.table }
+    set { fields.value.table = newValue }
+  }
+  package var column: String? {
+    get { fields.value.column }
+    set { fields.value.column = newValue }
+  }
+  package var constraint: String? {
+    get { fields.value.constraint }
+    set { fields.value.constraint = newValue }
+  }
   /// What another transaction did, until a session has put it into words (`SQLSession.explained`).
-  package var conflict: Cause?
+  package var conflict: Cause? {
+    get { fields.value.conflict }
+    set { fields.value.conflict = newValue }
+  }
   /// Where functions were when it arose, the innermost first.
-  package var context: [String] = []
+  package var context: [String] {
+    get { fields.value.context }
+    set { fields.value.context = newValue }
+  }
   /// The statement of a function that is at fault, where the client's own has no place for it.
-  package var query: Query?
+  package var query: Query? {
+    get { fields.value.query }
+    set { fields.value.query = newValue }
+  }
   /// This node does not lead, or not any more, and so nothing of the transaction was or will be committed: on the node that
   /// leads it may be run again.
-  package var isOfLeadership = false
+  package var isOfLeadership: Bool {
+    get { fields.value.isOfLeadership }
+    set { fields.value.isOfLeadership = newValue }
+  }
 
   /// A prepared statement would give other columns than when it was prepared. Drivers know it by PostgreSQL's words, and
   /// prepare the statement again.
   package static let resultTypeChanged = SQLError(.featureNotSupported, "cached plan must not change result type")
 
+  @inline(never)
   package init(
     _ state: SQLState, _ message: String, detail: String? = nil, hint: String? = nil, position: Int? = nil,
     schema: String? = nil, table: String? = nil, column: String? = nil, constraint: String? = nil
   ) {
-    self.state = state
-    self.message = message
-    self.detail = detail
-    self.hint = hint
-    self.position = position
-    self.schema = schema
-    self.table = table
-    self.column = column
-    self.constraint = constraint
+    fields = Boxed(
+      Fields(
+        state: state, message: message, detail: detail, hint: hint, position: position, schema: schema, table: table,
+        column: column, constraint: constraint))
   }
 
   /// The same error, placed at `position` unless it already has a place.

@@ -174,7 +174,7 @@ extension Lexer {
 }
 
 extension SQLParser {
-  mutating func parseValues() throws(SyntaxError) -> Syntax.ValueRows {
+  mutating func parseValues() throws(SQLError) -> Syntax.ValueRows {
     try expect(.values)
     var rows = Syntax.ValueRows()
     repeat {
@@ -188,7 +188,7 @@ extension SQLParser {
   }
 
   /// Passes over the rows from here on that hold nothing but plain constants; nil if the first does not.
-  private mutating func passPlainRows(width: Int) throws(SyntaxError) -> Syntax.ConstantText? {
+  private mutating func passPlainRows(width: Int) throws(SQLError) -> Syntax.ConstantText? {
     let start = Int(token.start)
     var offset = start
     var end = start
@@ -209,7 +209,7 @@ extension SQLParser {
   /// The row of plain constants here as trees; passes over the comma behind it.
   package mutating func takeConstantRow() -> [Syntax.Expression] {
     canStop = false
-    do throws(SyntaxError) {
+    do throws(SQLError) {
       let row = try parseExpressionList()
       _ = take(.comma)
       return row

@@ -6,7 +6,7 @@ package import Storage
 ///
 /// "Ends the transaction" means that only `rollback` (or `rollback(to:)` for the lock errors) makes sense afterwards;
 /// nothing of it is or will be committed, unless the case says otherwise.
-package enum TransactionError: Error, Sendable {
+package indirect enum TransactionError: Error, Sendable {
   /// 40001. Ends the transaction; running it again, from its beginning, can succeed.
   case serializationFailure(SerializationFailure)
   /// 40P01. This transaction was chosen to break a cycle of waits. Running it again can succeed.

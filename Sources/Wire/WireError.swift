@@ -1,5 +1,5 @@
 /// What a peer did against the protocol, in PostgreSQL's words and with its SQLSTATE.
-@usableFromInline package struct WireError: Error, Equatable, Sendable {
+@usableFromInline package final class WireError: Error, Equatable, Sendable {
   /// How far it reaches.
   package enum Scope: Equatable, Sendable {
     /// The message is wrong, its frame is not: the conversation goes on after an error.
@@ -8,11 +8,11 @@
     case connection
   }
 
-  package var scope: Scope
-  package var sqlState: String
-  package var message: String
-  package var detail: String?
-  package var hint: String?
+  package let scope: Scope
+  package let sqlState: String
+  package let message: String
+  package let detail: String?
+  package let hint: String?
 
   package init(
     _ scope: Scope, _ message: String, sqlState: String = "08P01", detail: String? = nil, hint: String? = nil
@@ -23,6 +23,8 @@
     self.detail = detail
     self.hint = hint
   }
+
+  @usableFromInline package static func == (a: WireError, b: WireError) -> Bool { a.report == b.report }
 
   /// The error as it is told to the peer.
   package var report: WireReport {

@@ -1,6 +1,6 @@
 /// CREATE POLICY and its kin, and EXCLUDE.
 extension SQLParser {
-  mutating func parseCreatePolicy(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreatePolicy(_ position: Int) throws(SQLError) -> Statement {
     try expect(.policy)
     let name = try parseName()
     try expect(.on)
@@ -9,7 +9,7 @@ extension SQLParser {
       let place = here
       let word = try parseName().text
       guard word == "permissive" || word == "restrictive" else {
-        throw SyntaxError(.syntaxError, "unrecognized row security option \"\(word)\"", position: place)
+        throw SQLError(.syntaxError, "unrecognized row security option \"\(word)\"", position: place)
       }
       policy.isPermissive = word == "permissive"
     }
@@ -30,25 +30,25 @@ extension SQLParser {
     return .createPolicy(policy)
   }
 
-  private mutating func parsePolicyCondition() throws(SyntaxError) -> Expression? {
+  private mutating func parsePolicyCondition() throws(SQLError) -> Expression? {
     guard take(.using) else { return nil }
     return try parseInParentheses()
   }
 
-  private mutating func parsePolicyCheck() throws(SyntaxError) -> Expression? {
+  private mutating func parsePolicyCheck() throws(SQLError) -> Expression? {
     guard take(.with) else { return nil }
     try expect(.check)
     return try parseInParentheses()
   }
 
-  private mutating func parseInParentheses() throws(SyntaxError) -> Expression {
+  private mutating func parseInParentheses() throws(SQLError) -> Expression {
     try expect(.leftParen)
     let expression = try parseExpression()
     try expect(.rightParen)
     return expression
   }
 
-  mutating func parseAlterPolicy(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterPolicy(_ position: Int) throws(SQLError) -> Statement {
     try expect(.policy)
     let name = try parseName()
     try expect(.on)
@@ -64,7 +64,7 @@ extension SQLParser {
     return .alterPolicy(policy)
   }
 
-  mutating func parseDropPolicy(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropPolicy(_ position: Int) throws(SQLError) -> Statement {
     try expect(.policy)
     let ifExists = try takeIfExists()
     let name = try parseName()
@@ -76,7 +76,7 @@ extension SQLParser {
   }
 
   /// `ENABLE ROW LEVEL SECURITY` and its kin of ALTER TABLE; nil if something else is switched.
-  mutating func parseRowSecuritySwitch() throws(SyntaxError) -> Syntax.RowSecuritySwitch? {
+  mutating func parseRowSecuritySwitch() throws(SQLError) -> Syntax.RowSecuritySwitch? {
     let change: Syntax.RowSecuritySwitch
     switch token.keyword {
     case .enable where peek().keyword == .row: change = .enable
@@ -95,12 +95,12 @@ extension SQLParser {
   }
 
   /// From EXCLUDE on.
-  mutating func parseExclusion() throws(SyntaxError) -> Syntax.Exclusion {
+  mutating func parseExclusion() throws(SQLError) -> Syntax.Exclusion {
     try expect(.exclude)
     let method = take(.using) ? try parseName() : nil
     var exclusion = Syntax.Exclusion(
       method: method,
-      elements: try parenthesized { (parser) throws(SyntaxError) in
+      elements: try parenthesized { (parser) throws(SQLError) in
         let key = try parser.parseIndexElement()
         try parser.expect(.with)
         let operation = parser.at(.operator) ? try parser.parseQualifiedOperator() : try parser.parseAnyOperator()

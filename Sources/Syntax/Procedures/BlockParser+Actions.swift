@@ -6,7 +6,7 @@ extension BlockParser {
   typealias Fragment = Syntax.Fragment
 
   /// Actions up to one of `words`, which stays.
-  mutating func parseActions(until words: Set<String>) throws(SyntaxError) -> [Action] {
+  mutating func parseActions(until words: Set<String>) throws(SQLError) -> [Action] {
     nesting += 1
     defer { nesting -= 1 }
     guard nesting <= 200, !StackGuard.isLow else { throw error("statement too complex", nil, .tooComplex) }
@@ -21,13 +21,13 @@ extension BlockParser {
 
   private static func isSemicolon(_ parser: BlockParser) -> Bool { parser.token.kind == .semicolon }
 
-  private mutating func value(until word: String) throws(SyntaxError) -> Fragment {
+  private mutating func value(until word: String) throws(SQLError) -> Fragment {
     let value = try expression { $0.at(word) }
     try expect(word)
     return value
   }
 
-  private mutating func parseAction() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseAction() throws(SQLError) -> Action.Kind {
     let start = token
     if let label = try parseLabel() {
       if at("declare") || at("begin") {
@@ -102,7 +102,7 @@ extension BlockParser {
   }
 
   /// What stands before `:=` or `=`; nil, with nothing taken, if the action is no assignment.
-  private mutating func parseAssigned() throws(SyntaxError) -> Syntax.AssignmentTarget? {
+  private mutating func parseAssigned() throws(SQLError) -> Syntax.AssignmentTarget? {
     guard token.kind == .identifier || token.kind == .keyword || token.kind == .parameter else { return nil }
     var probe = token
     while true {
@@ -129,7 +129,7 @@ extension BlockParser {
     return target
   }
 
-  private mutating func parseSubscripts() throws(SyntaxError) -> Syntax.AssignmentTarget.Part {
+  private mutating func parseSubscripts() throws(SQLError) -> Syntax.AssignmentTarget.Part {
     var bounds: [(lower: Fragment?, upper: Fragment?)] = []
     var isSlice = false
     while take(.leftBracket) {
@@ -149,7 +149,7 @@ extension BlockParser {
 
   // MARK: Conditions
 
-  private mutating func parseBranch() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseBranch() throws(SQLError) -> Action.Kind {
     var branches: [(condition: Fragment, actions: [Action])] = []
     var otherwise: [Action]?
     repeat {
@@ -162,13 +162,13 @@ extension BlockParser {
     return .branch(branches, otherwise: otherwise)
   }
 
-  private mutating func expectEnd(_ word: String) throws(SyntaxError) {
+  private mutating func expectEnd(_ word: String) throws(SQLError) {
     try expect("end")
     try expect(word)
     try expect(.semicolon)
   }
 
-  private mutating func parseChoice() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseChoice() throws(SQLError) -> Action.Kind {
     try expect("case")
     let operand = at("when") ? nil : try expression { $0.at("when") }
     var branches: [(values: [Fragment], actions: [Action])] = []
@@ -185,7 +185,7 @@ extension BlockParser {
     return .choose(operand, branches, otherwise: otherwise)
   }
 
-  private mutating func parseLeave() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseLeave() throws(SQLError) -> Action.Kind {
     let isExit = at("exit")
     advance()
     let label = token.kind == .semicolon || at("when") ? nil : try name()
@@ -196,7 +196,7 @@ extension BlockParser {
 
   // MARK: Loops
 
-  private mutating func parseLoop(_ label: String?) throws(SyntaxError) -> Syntax.Loop? {
+  private mutating func parseLoop(_ label: String?) throws(SQLError) -> Syntax.Loop? {
     let kind: Syntax.Loop.Kind
     if take("loop") {
       kind = .forever
@@ -226,7 +226,7 @@ extension BlockParser {
     return Syntax.Loop(label: label, kind: kind, actions: actions)
   }
 
-  private mutating func parseFor() throws(SyntaxError) -> Syntax.Loop.Kind {
+  private mutating func parseFor() throws(SQLError) -> Syntax.Loop.Kind {
     let start = token
     let targets = try parseTargets()
     try expect("in")
@@ -280,7 +280,7 @@ extension BlockParser {
 
   // MARK: RETURN, RAISE
 
-  private mutating func parseReturn() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseReturn() throws(SQLError) -> Action.Kind {
     advance()
     defer { if token.kind == .semicolon { advance() } }
     if token.kind == .semicolon { return .give(nil) }
@@ -295,7 +295,7 @@ extension BlockParser {
   /// From behind EXECUTE on: the text, INTO and USING in either order.
   private mutating func parseDynamic(
     allowsInto: Bool
-  ) throws(SyntaxError) -> (Syntax.Dynamic, Syntax.Into?) {
+  ) throws(SQLError) -> (Syntax.Dynamic, Syntax.Into?) {
     func ends(_ parser: BlockParser) -> Bool {
       parser.token.kind == .semicolon || parser.at("using") || parser.at("into") || parser.at("loop")
     }
@@ -314,7 +314,7 @@ extension BlockParser {
     }
   }
 
-  private mutating func parseRaise() throws(SyntaxError) -> Syntax.Raise {
+  private mutating func parseRaise() throws(SQLError) -> Syntax.Raise {
     try expect("raise")
     var raise = Syntax.Raise(level: .exception)
     if let word = word(token), let level = Syntax.Raise.Level(rawValue: word) {
@@ -379,7 +379,7 @@ extension BlockParser {
 
   // MARK: Diagnostics, cursors
 
-  private mutating func parseDiagnostics() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseDiagnostics() throws(SQLError) -> Action.Kind {
     try expect("get")
     let isStacked = take("stacked")
     if !isStacked { _ = take("current") }
@@ -407,7 +407,7 @@ extension BlockParser {
     return .diagnostics(isStacked: isStacked, items)
   }
 
-  private mutating func parseCursorArguments() throws(SyntaxError) -> [(name: String?, value: Fragment)] {
+  private mutating func parseCursorArguments() throws(SQLError) -> [(name: String?, value: Fragment)] {
     guard take(.leftParen) else { return [] }
     var arguments: [(name: String?, value: Fragment)] = []
     repeat {
@@ -423,7 +423,7 @@ extension BlockParser {
     return arguments
   }
 
-  private mutating func parseOpen() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseOpen() throws(SQLError) -> Action.Kind {
     try expect("open")
     let cursor = try path()
     let arguments = try parseCursorArguments()
@@ -440,7 +440,7 @@ extension BlockParser {
     return .open(cursor: cursor, source, arguments: arguments, isScrollable: isScrollable)
   }
 
-  private mutating func parseFetch() throws(SyntaxError) -> Action.Kind {
+  private mutating func parseFetch() throws(SQLError) -> Action.Kind {
     let isMove = at("move")
     advance()
     func ends(_ parser: BlockParser) -> Bool { parser.at("from") || parser.at("in") }

@@ -16,20 +16,18 @@ package struct BlockParser {
   ///
   /// - Throws: 42601 and what SQL within it throws, with the position.
   package static func parse(_ body: String) throws(SQLError) -> Syntax.Body {
-    do throws(SyntaxError) {
-      var parser = try BlockParser(body)
-      return try parser.parseBody()
-    } catch { throw error.error }
+    var parser = try BlockParser(body)
+    return try parser.parseBody()
   }
 
-  init(_ body: String) throws(SyntaxError) {
+  init(_ body: String) throws(SQLError) {
     let bytes = Array(body.utf8)
     _ = try UTF8Check.check(bytes)
     lexer = Lexer(checked: bytes + [0])
     token = lexer.token(at: 0)
   }
 
-  private mutating func parseBody() throws(SyntaxError) -> Syntax.Body {
+  private mutating func parseBody() throws(SQLError) -> Syntax.Body {
     var preference = Syntax.Body.Preference.neither
     // `#variable_conflict use_column`, and `#option dump`, which is nobody's business.
     while lexer.source(token) == "#" {
@@ -72,10 +70,10 @@ package struct BlockParser {
     advance()
     return true
   }
-  mutating func expect(_ text: String) throws(SyntaxError) { guard take(text) else { throw unexpected() } }
-  mutating func expect(_ kind: Token.Kind) throws(SyntaxError) { guard take(kind) else { throw unexpected() } }
+  mutating func expect(_ text: String) throws(SQLError) { guard take(text) else { throw unexpected() } }
+  mutating func expect(_ kind: Token.Kind) throws(SQLError) { guard take(kind) else { throw unexpected() } }
 
-  mutating func name() throws(SyntaxError) -> String {
+  mutating func name() throws(SQLError) -> String {
     guard token.kind == .identifier || token.kind == .keyword else { throw unexpected() }
     let name = try lexer.name(token)
     advance()
@@ -83,7 +81,7 @@ package struct BlockParser {
   }
 
   /// `a`, `a.b`, `$1`.
-  mutating func path() throws(SyntaxError) -> [String] {
+  mutating func path() throws(SQLError) -> [String] {
     if token.kind == .parameter {
       let text = lexer.source(token)
       advance()
@@ -97,7 +95,7 @@ package struct BlockParser {
     return parts
   }
 
-  func string() throws(SyntaxError) -> String {
+  func string() throws(SQLError) -> String {
     guard token.kind == .string else { throw unexpected() }
     return try lexer.value(token)
   }
@@ -122,12 +120,12 @@ package struct BlockParser {
   }
 
   func error(_ message: String, _ token: Token? = nil, _ state: SQLState = .syntaxError, hint: String? = nil)
-    -> SyntaxError
+    -> SQLError
   {
-    SyntaxError(state, message, hint: hint, position: position(of: Int((token ?? self.token).start)))
+    SQLError(state, message, hint: hint, position: position(of: Int((token ?? self.token).start)))
   }
 
-  func unexpected() -> SyntaxError {
+  func unexpected() -> SQLError {
     switch token.kind {
     case .end: return error("syntax error at end of input")
     case .invalid where token.fault == .unterminatedString: return error("unterminated quoted string")
@@ -139,7 +137,7 @@ package struct BlockParser {
   // MARK: Blocks
 
   /// `<<label>>`, if there is one.
-  mutating func parseLabel() throws(SyntaxError) -> String? {
+  mutating func parseLabel() throws(SQLError) -> String? {
     guard token.kind == .op, lexer.source(token) == "<<" else { return nil }
     advance()
     let label = try name()
@@ -149,7 +147,7 @@ package struct BlockParser {
   }
 
   /// A label behind END must be the one before.
-  mutating func endLabel(_ label: String?) throws(SyntaxError) {
+  mutating func endLabel(_ label: String?) throws(SQLError) {
     guard token.kind != .semicolon, token.kind != .end else { return }
     let start = token
     let end = try name()
@@ -157,7 +155,7 @@ package struct BlockParser {
     guard end == label else { throw error("end label \"\(end)\" differs from block's label \"\(label)\"", start) }
   }
 
-  mutating func parseBlock(_ label: String?) throws(SyntaxError) -> Syntax.Block {
+  mutating func parseBlock(_ label: String?) throws(SQLError) -> Syntax.Block {
     var declarations: [Syntax.Declaration] = []
     var blockLabel = label
     if take("declare") {
@@ -189,7 +187,7 @@ package struct BlockParser {
       label: blockLabel, declarations: declarations, actions: actions, handlers: handlers, line: line)
   }
 
-  private mutating func parseHandler() throws(SyntaxError) -> Syntax.Handler {
+  private mutating func parseHandler() throws(SQLError) -> Syntax.Handler {
     var conditions: [Syntax.Condition] = []
     repeat {
       let start = token
@@ -208,7 +206,7 @@ package struct BlockParser {
   }
 
   /// The string behind SQLSTATE.
-  mutating func parseState() throws(SyntaxError) -> String {
+  mutating func parseState() throws(SQLError) -> String {
     let state = try string()
     guard state.utf8.count == 5, state.utf8.allSatisfy({ $0 &- 48 < 10 || $0 &- 65 < 26 }) else {
       throw error("invalid SQLSTATE code")
@@ -219,7 +217,7 @@ package struct BlockParser {
 
   // MARK: Declarations
 
-  private mutating func parseDeclaration() throws(SyntaxError) -> Syntax.Declaration {
+  private mutating func parseDeclaration() throws(SQLError) -> Syntax.Declaration {
     let line = self.line()
     let name = try self.name()
     if take("alias") {
@@ -250,7 +248,7 @@ package struct BlockParser {
       name: name, kind: .variable(type, isConstant: isConstant, isNotNull: isNotNull, value: value), line: line)
   }
 
-  private mutating func parseCursorDeclaration() throws(SyntaxError) -> Syntax.Declaration.Kind {
+  private mutating func parseCursorDeclaration() throws(SQLError) -> Syntax.Declaration.Kind {
     let isScrollable = try parseScroll()
     try expect("cursor")
     var parameters: [(name: String, type: Syntax.VariableType)] = []
@@ -264,7 +262,7 @@ package struct BlockParser {
     return .cursor(parameters: parameters, query: query, isScrollable: isScrollable)
   }
 
-  mutating func parseScroll() throws(SyntaxError) -> Bool? {
+  mutating func parseScroll() throws(SQLError) -> Bool? {
     if take("scroll") { return true }
     guard at("no"), word(after(token)) == "scroll" else { return nil }
     advance()
@@ -273,7 +271,7 @@ package struct BlockParser {
   }
 
   /// A type's text goes on to what cannot be part of one.
-  private mutating func parseVariableType() throws(SyntaxError) -> Syntax.VariableType {
+  private mutating func parseVariableType() throws(SQLError) -> Syntax.VariableType {
     let start = token
     if token.kind == .identifier || token.kind == .keyword || token.kind == .parameter {
       var probe = self
@@ -309,10 +307,10 @@ package struct BlockParser {
   }
 
   /// An error of a text that begins at `start`.
-  func moved(_ error: SQLError, to start: Token, by prefix: Int = 0) -> SyntaxError {
+  func moved(_ error: SQLError, to start: Token, by prefix: Int = 0) -> SQLError {
     var placed = error
     placed.position = max(1, (error.position ?? 1) - prefix) + position(of: Int(start.start)) - 1
-    return .error(placed)
+    return placed
   }
 
   // MARK: SQL
@@ -320,7 +318,7 @@ package struct BlockParser {
   /// The tokens up to the one for which `isEnd` holds outside of parentheses, and the words among them.
   private mutating func scan(
     _ isEnd: (BlockParser) -> Bool
-  ) throws(SyntaxError) -> (first: Token, end: Int, words: Set<String>) {
+  ) throws(SQLError) -> (first: Token, end: Int, words: Set<String>) {
     let first = token
     var depth = 0
     var end = Int(token.start)
@@ -346,7 +344,7 @@ package struct BlockParser {
   }
 
   /// An expression. What is none may be the rest of a SELECT: `count(*) FROM t`.
-  mutating func expression(_ isEnd: (BlockParser) -> Bool) throws(SyntaxError) -> Syntax.Fragment {
+  mutating func expression(_ isEnd: (BlockParser) -> Bool) throws(SQLError) -> Syntax.Fragment {
     let (first, end, words) = try scan(isEnd)
     guard end > Int(first.start) else { throw error("missing expression at or near \"\(lexer.source(token))\"") }
     let text = lexer.string(Int(first.start)..<end)
@@ -361,22 +359,22 @@ package struct BlockParser {
   }
 
   /// A statement.
-  mutating func statement(_ isEnd: (BlockParser) -> Bool) throws(SyntaxError) -> Syntax.Fragment {
+  mutating func statement(_ isEnd: (BlockParser) -> Bool) throws(SQLError) -> Syntax.Fragment {
     let (first, end, words) = try scan(isEnd)
     return try fragment(lexer.string(Int(first.start)..<end), words, at: first)
   }
 
   private func fragment(
     _ text: String, _ words: Set<String>, at first: Token, prefix: String = ""
-  ) throws(SyntaxError) -> Syntax.Fragment {
+  ) throws(SQLError) -> Syntax.Fragment {
     do throws(SQLError) {
-      guard let parsed = try SQLParser.parseStatement(prefix + text) else { throw unexpected().error }
+      guard let parsed = try SQLParser.parseStatement(prefix + text) else { throw unexpected() }
       return Syntax.Fragment(content: .statement(parsed.statement), text: text, words: words)
     } catch { throw moved(error, to: first, by: prefix.utf8.count) }
   }
 
   /// A statement that may have an INTO of this language, which is taken out of it.
-  mutating func statementWithInto(prefix: String = "") throws(SyntaxError) -> (Syntax.Fragment, Syntax.Into?) {
+  mutating func statementWithInto(prefix: String = "") throws(SQLError) -> (Syntax.Fragment, Syntax.Into?) {
     let first = token
     var into: Syntax.Into?
     var blanked: Range<Int>?
@@ -418,13 +416,13 @@ package struct BlockParser {
   }
 
   /// After INTO.
-  mutating func parseInto() throws(SyntaxError) -> Syntax.Into {
+  mutating func parseInto() throws(SQLError) -> Syntax.Into {
     let isStrict = at("strict") && after(token).kind != .comma
     if isStrict { advance() }
     return Syntax.Into(targets: try parseTargets(), isStrict: isStrict)
   }
 
-  mutating func parseTargets() throws(SyntaxError) -> [Syntax.AssignmentTarget] {
+  mutating func parseTargets() throws(SQLError) -> [Syntax.AssignmentTarget] {
     var targets = [Syntax.AssignmentTarget(path: try path())]
     while take(.comma) { targets.append(Syntax.AssignmentTarget(path: try path())) }
     return targets

@@ -1,16 +1,16 @@
 /// CREATE AGGREGATE: what makes one row's state of another's.
 extension SQLParser {
   /// From the name on.
-  mutating func parseCreateAggregate(orReplace: Bool, _ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateAggregate(orReplace: Bool, _ position: Int) throws(SQLError) -> Statement {
     var routine = Syntax.CreateRoutine(
       kind: .aggregate, orReplace: orReplace, name: try parseQualifiedName(), position: position)
     // In the old form the options say the argument's type.
     let isOld = at(.leftParen) && after(peek()).kind == .equals
     if !isOld { routine.parameters = try parseAggregateParameters() }
     var options = AggregateOptions()
-    _ = try parenthesized { (parser) throws(SyntaxError) in try parser.parseAggregateOption(&options) }
-    func missing(_ what: String) -> SyntaxError {
-      SyntaxError(SQLState(rawValue: "42P13"), "aggregate \(what) must be specified")
+    _ = try parenthesized { (parser) throws(SQLError) in try parser.parseAggregateOption(&options) }
+    func missing(_ what: String) -> SQLError {
+      SQLError(SQLState(rawValue: "42P13"), "aggregate \(what) must be specified")
     }
     guard let state = options.state else { throw missing("stype") }
     guard let step = options.step else { throw missing("sfunc") }
@@ -20,7 +20,7 @@ extension SQLParser {
         routine.parameters = [Syntax.RoutineParameter(type: Syntax.RoutineType(type: base))]
       }
     } else if options.base != nil {
-      throw SyntaxError(SQLState(rawValue: "42P13"), "basetype is redundant with aggregate input type specification")
+      throw SQLError(SQLState(rawValue: "42P13"), "basetype is redundant with aggregate input type specification")
     }
     routine.aggregate = Syntax.AggregateParts(
       step: step, state: state, final: options.final, finalTakesAll: options.finalTakesAll, start: options.start)
@@ -37,7 +37,7 @@ extension SQLParser {
   }
 
   /// `(integer, text)`, `(*)`.
-  mutating func parseAggregateParameters() throws(SyntaxError) -> [Syntax.RoutineParameter] {
+  mutating func parseAggregateParameters() throws(SQLError) -> [Syntax.RoutineParameter] {
     guard at(.leftParen) else { throw unexpected() }
     if peek().kind == .star {
       advance()
@@ -50,7 +50,7 @@ extension SQLParser {
   }
 
   /// What only says how to be faster, PostgreSQL's planner reads: it is taken and forgotten.
-  private mutating func parseAggregateOption(_ options: inout AggregateOptions) throws(SyntaxError) {
+  private mutating func parseAggregateOption(_ options: inout AggregateOptions) throws(SQLError) {
     let position = here
     let name = try parseLabel()
     guard take(.equals) else {
@@ -85,7 +85,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseAggregateFunction() throws(SyntaxError) -> QualifiedName {
+  private mutating func parseAggregateFunction() throws(SQLError) -> QualifiedName {
     let position = here
     return at(.string) ? QualifiedName([try parseString()], position: position) : try parseQualifiedName()
   }

@@ -2,7 +2,7 @@
 extension SQLParser {
   typealias Options = Syntax.RoutineOptions
 
-  private mutating func takeRoutineKind() throws(SyntaxError) -> Syntax.RoutineKind {
+  private mutating func takeRoutineKind() throws(SQLError) -> Syntax.RoutineKind {
     defer { advance() }
     switch token.keyword {
     case .function: return .function
@@ -14,7 +14,7 @@ extension SQLParser {
   }
 
   /// From FUNCTION or PROCEDURE on.
-  mutating func parseCreateRoutine(orReplace: Bool, _ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateRoutine(orReplace: Bool, _ position: Int) throws(SQLError) -> Statement {
     let kind = try takeRoutineKind()
     if kind == .aggregate { return try parseCreateAggregate(orReplace: orReplace, position) }
     if kind == .routine { throw unsupported("CREATE ROUTINE", at: position) }
@@ -23,7 +23,7 @@ extension SQLParser {
     routine.parameters = try parseRoutineParameters(allowsDefaults: true)
     if kind == .function, take(.returns) {
       if take(.table) {
-        routine.parameters += try parenthesized { (parser) throws(SyntaxError) in
+        routine.parameters += try parenthesized { (parser) throws(SQLError) in
           let place = parser.here
           return Syntax.RoutineParameter(
             mode: .table, name: try parser.parseParameterName(), type: try parser.parseRoutineType(), position: place)
@@ -40,10 +40,10 @@ extension SQLParser {
 
   mutating func parseRoutineParameters(
     allowsDefaults: Bool
-  ) throws(SyntaxError) -> [Syntax.RoutineParameter] {
+  ) throws(SQLError) -> [Syntax.RoutineParameter] {
     try expect(.leftParen)
     if take(.rightParen) { return [] }
-    let list = try list { (parser) throws(SyntaxError) in try parser.parseRoutineParameter(allowsDefaults) }
+    let list = try list { (parser) throws(SQLError) in try parser.parseRoutineParameter(allowsDefaults) }
     try expect(.rightParen)
     return list
   }
@@ -60,13 +60,13 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseParameterName() throws(SyntaxError) -> Name {
+  private mutating func parseParameterName() throws(SQLError) -> Name {
     let position = here
     guard isTypeFunctionName(token) else { throw unexpected() }
     return Name(try takeName(), position: position)
   }
 
-  private mutating func parseRoutineParameter(_ allowsDefault: Bool) throws(SyntaxError) -> Syntax.RoutineParameter {
+  private mutating func parseRoutineParameter(_ allowsDefault: Bool) throws(SQLError) -> Syntax.RoutineParameter {
     let position = here
     var mode = takeParameterMode()
     var name: Name?
@@ -93,7 +93,7 @@ extension SQLParser {
   }
 
   /// A type, or `table.column%TYPE`.
-  mutating func parseRoutineType() throws(SyntaxError) -> Syntax.RoutineType {
+  mutating func parseRoutineType() throws(SQLError) -> Syntax.RoutineType {
     let type = try parseTypeName()
     guard at(.percent) else { return Syntax.RoutineType(type: type) }
     guard peek().keyword == .type else { throw unexpected() }
@@ -104,17 +104,17 @@ extension SQLParser {
 
   // MARK: Options
 
-  private mutating func conflicting(_ position: Int) -> SyntaxError {
-    SyntaxError(.syntaxError, "conflicting or redundant options", position: position)
+  private mutating func conflicting(_ position: Int) -> SQLError {
+    SQLError(.syntaxError, "conflicting or redundant options", position: position)
   }
 
-  mutating func parseRoutineOptions() throws(SyntaxError) -> Options {
+  mutating func parseRoutineOptions() throws(SQLError) -> Options {
     var options = Options()
     while true {
       let position = here
-      func set<T>(_ place: WritableKeyPath<Options, T?>, _ value: T) throws(SyntaxError) {
+      func set<T>(_ place: WritableKeyPath<Options, T?>, _ value: T) throws(SQLError) {
         guard options[keyPath: place] == nil else {
-          throw SyntaxError(.syntaxError, "conflicting or redundant options", position: position)
+          throw SQLError(.syntaxError, "conflicting or redundant options", position: position)
         }
         options[keyPath: place] = value
       }
@@ -183,12 +183,12 @@ extension SQLParser {
     }
   }
 
-  private func duplicateBody(_ position: Int) -> SyntaxError {
-    SyntaxError(SQLState(rawValue: "42P13"), "duplicate function body specified", position: position)
+  private func duplicateBody(_ position: Int) -> SQLError {
+    SQLError(SQLState(rawValue: "42P13"), "duplicate function body specified", position: position)
   }
 
   /// `BEGIN ATOMIC …; …; END`: the statements as the text of a body in SQL.
-  private mutating func parseAtomicBody() throws(SyntaxError) -> String {
+  private mutating func parseAtomicBody() throws(SQLError) -> String {
     try expectWords([.begin, .atomic])
     var statements: [String] = []
     while !take(Keyword.end) {
@@ -196,7 +196,7 @@ extension SQLParser {
       if take(.return) {
         statements.append("SELECT \(try parseExpression())")
       } else {
-        let statement = try nested { (parser) throws(SyntaxError) in try parser.parseStatement() }
+        let statement = try nested { (parser) throws(SQLError) in try parser.parseStatement() }
         var writer = SQLWriter()
         writer.statement(statement)
         statements.append(writer.text)
@@ -206,7 +206,7 @@ extension SQLParser {
     return statements.joined(separator: ";\n")
   }
 
-  private mutating func expectWords(_ words: [Keyword]) throws(SyntaxError) {
+  private mutating func expectWords(_ words: [Keyword]) throws(SQLError) {
     for word in words { try expect(word) }
   }
 
@@ -228,23 +228,23 @@ extension SQLParser {
   /// `f`, `f(integer, text)`.
   mutating func parseRoutineReference(
     _ kind: Syntax.RoutineKind = .function
-  ) throws(SyntaxError) -> Syntax.RoutineReference {
+  ) throws(SQLError) -> Syntax.RoutineReference {
     let name = try parseQualifiedName()
     if kind == .aggregate { return Syntax.RoutineReference(name: name, parameters: try parseAggregateParameters()) }
     return Syntax.RoutineReference(
       name: name, parameters: at(.leftParen) ? try parseRoutineParameters(allowsDefaults: false) : nil)
   }
 
-  mutating func parseDropRoutine(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropRoutine(_ position: Int) throws(SQLError) -> Statement {
     let kind = try takeRoutineKind()
     let ifExists = try takeIfExists()
-    let routines = try list { (parser) throws(SyntaxError) in try parser.parseRoutineReference(kind) }
+    let routines = try list { (parser) throws(SQLError) in try parser.parseRoutineReference(kind) }
     return .dropRoutine(
       Syntax.DropRoutine(
         kind: kind, routines: routines, ifExists: ifExists, behavior: parseDropBehavior(), position: position))
   }
 
-  mutating func parseAlterRoutine(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterRoutine(_ position: Int) throws(SQLError) -> Statement {
     let kind = try takeRoutineKind()
     let routine = try parseRoutineReference(kind)
     let action: Syntax.AlterRoutine.Action
@@ -269,7 +269,7 @@ extension SQLParser {
   }
 
   /// After `COMMENT ON`, at FUNCTION, PROCEDURE, ROUTINE or TRIGGER.
-  mutating func parseCommentOnRoutine(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCommentOnRoutine(_ position: Int) throws(SQLError) -> Statement {
     let target: Syntax.CommentOnRoutine.Target
     if take(.trigger) {
       let name = try parseName()
@@ -286,7 +286,7 @@ extension SQLParser {
 
   // MARK: DO, CALL
 
-  mutating func parseDo() throws(SyntaxError) -> Statement {
+  mutating func parseDo() throws(SQLError) -> Statement {
     let position = here
     try expect(.do)
     var block = Syntax.DoBlock(body: "", position: position)
@@ -310,7 +310,7 @@ extension SQLParser {
     return .doBlock(block)
   }
 
-  mutating func parseCall() throws(SyntaxError) -> Statement {
+  mutating func parseCall() throws(SQLError) -> Statement {
     let position = here
     try expect(.call)
     let place = here

@@ -1,12 +1,12 @@
 /// CREATE and DROP of operators and casts.
 extension SQLParser {
-  mutating func parseCreateOperator(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateOperator(_ position: Int) throws(SQLError) -> Statement {
     try refuseClasses("CREATE", position)
     let name = try parseAnyOperator()
     var (left, right): (Syntax.TypeName?, Syntax.TypeName?)
     var function: QualifiedName?
     var (commutator, negator): (Syntax.OperatorName?, Syntax.OperatorName?)
-    _ = try parenthesized { (parser) throws(SyntaxError) in
+    _ = try parenthesized { (parser) throws(SQLError) in
       let option = try parser.parseLabel()
       // HASHES and MERGES say what a planner may do.
       guard parser.take(.equals) else { return }
@@ -19,8 +19,8 @@ extension SQLParser {
       default: _ = try parser.parseQualifiedName()
       }
     }
-    func invalid(_ message: String, detail: String? = nil) -> SyntaxError {
-      SyntaxError(SQLState(rawValue: "42P13"), message, detail: detail)
+    func invalid(_ message: String, detail: String? = nil) -> SQLError {
+      SQLError(SQLState(rawValue: "42P13"), message, detail: detail)
     }
     guard let function else { throw invalid("operator function must be specified") }
     guard let right else {
@@ -35,19 +35,19 @@ extension SQLParser {
   }
 
   /// `<>` or `OPERATOR(public.<>)`.
-  private mutating func parseOperatorOption() throws(SyntaxError) -> Syntax.OperatorName {
+  private mutating func parseOperatorOption() throws(SQLError) -> Syntax.OperatorName {
     at(.operator) ? try parseQualifiedOperator() : try parseAnyOperator()
   }
 
   /// OPERATOR CLASS and OPERATOR FAMILY.
-  private mutating func refuseClasses(_ verb: String, _ position: Int) throws(SyntaxError) {
+  private mutating func refuseClasses(_ verb: String, _ position: Int) throws(SQLError) {
     try expect(.operator)
     let word = lexer.source(token).uppercased()
     guard ["CLASS", "FAMILY"].contains(word), peek().kind != .dot else { return }
     throw unsupported("\(verb) OPERATOR \(word)", at: position)
   }
 
-  mutating func parseCreateCast(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateCast(_ position: Int) throws(SQLError) -> Statement {
     try expect(.cast)
     let (source, target) = try parseCastTypes()
     var cast = Syntax.CreateCast(source: source, target: target, position: position)
@@ -66,7 +66,7 @@ extension SQLParser {
   }
 
   /// `(int AS mood)`.
-  private mutating func parseCastTypes() throws(SyntaxError) -> (Syntax.TypeName, Syntax.TypeName) {
+  private mutating func parseCastTypes() throws(SQLError) -> (Syntax.TypeName, Syntax.TypeName) {
     try expect(.leftParen)
     let source = try parseTypeName()
     try expect(.as)
@@ -75,10 +75,10 @@ extension SQLParser {
     return (source, target)
   }
 
-  mutating func parseDropOperator(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropOperator(_ position: Int) throws(SQLError) -> Statement {
     try refuseClasses("DROP", position)
     let ifExists = try takeIfExists()
-    let signs = try list { (parser) throws(SyntaxError) -> Syntax.DropSigns.Sign in
+    let signs = try list { (parser) throws(SQLError) -> Syntax.DropSigns.Sign in
       let name = try parser.parseAnyOperator()
       try parser.expect(.leftParen)
       let left: Syntax.TypeName? = parser.take(.none) ? nil : try parser.parseTypeName()
@@ -91,7 +91,7 @@ extension SQLParser {
       Syntax.DropSigns(signs: signs, ifExists: ifExists, behavior: parseDropBehavior(), position: position))
   }
 
-  mutating func parseDropCast(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropCast(_ position: Int) throws(SQLError) -> Statement {
     try expect(.cast)
     let ifExists = try takeIfExists()
     let (source, target) = try parseCastTypes()

@@ -1,7 +1,7 @@
 /// CREATE TRIGGER and its kin.
 extension SQLParser {
   /// From CONSTRAINT or TRIGGER on.
-  mutating func parseCreateTrigger(orReplace: Bool, _ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateTrigger(orReplace: Bool, _ position: Int) throws(SQLError) -> Statement {
     let isConstraint = take(.constraint)
     try expect(.trigger)
     let name = try parseName()
@@ -21,7 +21,7 @@ extension SQLParser {
       let (place, word) = (here, lexer.source(token))
       let event = try parseTriggerEvent()
       guard !events.contains(where: { $0.isSame(as: event) }) else {
-        throw SyntaxError(
+        throw SQLError(
           .syntaxError, "duplicate trigger events specified at or near \"\(word)\"", position: place)
       }
       events.append(event)
@@ -53,13 +53,13 @@ extension SQLParser {
     trigger.function = try parseFunctionPath()
     try expect(.leftParen)
     if !at(.rightParen) {
-      trigger.arguments = try list { (parser) throws(SyntaxError) in try parser.parseTriggerArgument() }
+      trigger.arguments = try list { (parser) throws(SQLError) in try parser.parseTriggerArgument() }
     }
     try expect(.rightParen)
     return .createTrigger(trigger)
   }
 
-  private mutating func parseFunctionPath() throws(SyntaxError) -> QualifiedName {
+  private mutating func parseFunctionPath() throws(SQLError) -> QualifiedName {
     let position = here
     guard isTypeFunctionName(token) || isColumnName(token) else { throw unexpected() }
     var parts = [try takeName()]
@@ -67,7 +67,7 @@ extension SQLParser {
     return QualifiedName(parts, position: position)
   }
 
-  private mutating func parseTriggerEvent() throws(SyntaxError) -> Syntax.CreateTrigger.Event {
+  private mutating func parseTriggerEvent() throws(SQLError) -> Syntax.CreateTrigger.Event {
     switch token.keyword {
     case .insert: advance(); return .insert
     case .delete: advance(); return .delete
@@ -75,12 +75,12 @@ extension SQLParser {
     case .update:
       advance()
       guard take(.of) else { return .update([]) }
-      return .update(try list { (parser) throws(SyntaxError) in try parser.parseName() })
+      return .update(try list { (parser) throws(SQLError) in try parser.parseName() })
     default: throw unexpected()
     }
   }
 
-  private mutating func parseTriggerDeferral() throws(SyntaxError) -> Syntax.Deferral {
+  private mutating func parseTriggerDeferral() throws(SQLError) -> Syntax.Deferral {
     var deferral = Syntax.Deferral()
     while true {
       if at(.not), peek().keyword == .deferrable {
@@ -98,7 +98,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseTransition() throws(SyntaxError) -> Syntax.CreateTrigger.Transition {
+  private mutating func parseTransition() throws(SQLError) -> Syntax.CreateTrigger.Transition {
     let isNew = at(.new)
     advance()
     let isTable = at(.table)
@@ -108,7 +108,7 @@ extension SQLParser {
   }
 
   /// A constant or a word; all of them are texts.
-  private mutating func parseTriggerArgument() throws(SyntaxError) -> String {
+  private mutating func parseTriggerArgument() throws(SQLError) -> String {
     switch token.kind {
     case .string: return try parseString()
     case .integer, .decimal:
@@ -118,7 +118,7 @@ extension SQLParser {
     }
   }
 
-  mutating func parseDropTrigger(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropTrigger(_ position: Int) throws(SQLError) -> Statement {
     try expect(.trigger)
     let ifExists = try takeIfExists()
     let name = try parseName()
@@ -129,7 +129,7 @@ extension SQLParser {
         position: position))
   }
 
-  mutating func parseAlterTrigger(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterTrigger(_ position: Int) throws(SQLError) -> Statement {
     try expect(.trigger)
     let name = try parseName()
     try expect(.on)
@@ -140,7 +140,7 @@ extension SQLParser {
   }
 
   /// `ENABLE [REPLICA | ALWAYS] TRIGGER`, `DISABLE TRIGGER` of ALTER TABLE; nil if something else is switched.
-  mutating func parseTriggerSwitch() throws(SyntaxError) -> Syntax.TriggerSwitch? {
+  mutating func parseTriggerSwitch() throws(SQLError) -> Syntax.TriggerSwitch? {
     var next = peek()
     var state: Syntax.TriggerSwitch.State = at(.enable) ? .origin : .disabled
     if at(.enable), next.keyword == .always || next.keyword == .replica {

@@ -1,6 +1,6 @@
 /// CREATE PUBLICATION and its kin.
 extension SQLParser {
-  mutating func parseCreatePublication(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreatePublication(_ position: Int) throws(SQLError) -> Statement {
     try expect(.publication)
     let name = try parseName()
     var isForAll = false
@@ -19,7 +19,7 @@ extension SQLParser {
         names: [name], action: .create(forAllTables: isForAll, objects, options), position: position))
   }
 
-  mutating func parseAlterPublication(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterPublication(_ position: Int) throws(SQLError) -> Statement {
     try expect(.publication)
     let name = try parseName()
     let action: Syntax.PublicationChange.Action
@@ -46,19 +46,19 @@ extension SQLParser {
     return .publication(Syntax.PublicationChange(names: [name], action: action, position: position))
   }
 
-  mutating func parseDropPublication(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropPublication(_ position: Int) throws(SQLError) -> Statement {
     try expect(.publication)
     let ifExists = try takeIfExists()
-    let names = try list { (parser) throws(SyntaxError) in try parser.parseName() }
+    let names = try list { (parser) throws(SQLError) in try parser.parseName() }
     return .publication(
       Syntax.PublicationChange(
         names: names, action: .drop(ifExists: ifExists, parseDropBehavior()), position: position))
   }
 
   /// `TABLE a, b, TABLES IN SCHEMA c, d`: what names no kind is of the kind before.
-  private mutating func parsePublicationObjects() throws(SyntaxError) -> [Syntax.PublicationObject] {
+  private mutating func parsePublicationObjects() throws(SQLError) -> [Syntax.PublicationObject] {
     var isOfSchemas: Bool?
-    return try list { (parser) throws(SyntaxError) in
+    return try list { (parser) throws(SQLError) in
       if parser.take(.table) {
         isOfSchemas = false
       } else if parser.at(.tables), parser.peek().keyword == .in {
@@ -82,7 +82,7 @@ extension SQLParser {
   }
 
   /// From REPLICA on.
-  mutating func parseReplicaIdentity() throws(SyntaxError) -> Syntax.ReplicaIdentity {
+  mutating func parseReplicaIdentity() throws(SQLError) -> Syntax.ReplicaIdentity {
     try expect(.replica)
     try expect(.identity)
     if take(.default) { return .primaryKey }

@@ -1,6 +1,6 @@
 /// CREATE SUBSCRIPTION and its kin.
 extension SQLParser {
-  mutating func parseCreateSubscription(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateSubscription(_ position: Int) throws(SQLError) -> Statement {
     try expect(.subscription)
     let name = try parseName()
     try expect(.connection)
@@ -14,14 +14,14 @@ extension SQLParser {
         position: position))
   }
 
-  mutating func parseAlterSubscription(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterSubscription(_ position: Int) throws(SQLError) -> Statement {
     try expect(.subscription)
     let name = try parseName()
     let action = try parseSubscriptionAlteration()
     return .subscription(Syntax.SubscriptionChange(name: name, action: action, position: position))
   }
 
-  mutating func parseDropSubscription(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseDropSubscription(_ position: Int) throws(SQLError) -> Statement {
     try expect(.subscription)
     let ifExists = try takeIfExists()
     let name = try parseName()
@@ -30,7 +30,7 @@ extension SQLParser {
         name: name, action: .drop(ifExists: ifExists, parseDropBehavior()), position: position))
   }
 
-  private mutating func parseSubscriptionAlteration() throws(SyntaxError) -> Syntax.SubscriptionChange.Action {
+  private mutating func parseSubscriptionAlteration() throws(SQLError) -> Syntax.SubscriptionChange.Action {
     let word = token.keyword
     switch word {
     case .connection:
@@ -69,11 +69,11 @@ extension SQLParser {
     }
   }
 
-  private mutating func parsePublicationNames() throws(SyntaxError) -> [Name] {
-    try list { (parser) throws(SyntaxError) in try parser.parseName() }
+  private mutating func parsePublicationNames() throws(SQLError) -> [Name] {
+    try list { (parser) throws(SQLError) in try parser.parseName() }
   }
 
-  private mutating func parseOptionalDefinition() throws(SyntaxError) -> [Option] {
+  private mutating func parseOptionalDefinition() throws(SQLError) -> [Option] {
     take(.with) ? try parseDefinition() : []
   }
 }

@@ -1,6 +1,6 @@
 /// CREATE and ALTER of types and domains.
 extension SQLParser {
-  mutating func parseCreateType(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateType(_ position: Int) throws(SQLError) -> Statement {
     try expect(.type)
     let name = try parseAnyName()
     guard take(.as) else {
@@ -11,22 +11,22 @@ extension SQLParser {
       return .createType(Syntax.CreateType(name: name, definition: .range(parts), position: position))
     }
     if take(.leftParen) {
-      let attributes = at(.rightParen) ? [] : try list { (parser) throws(SyntaxError) in try parser.parseAttribute() }
+      let attributes = at(.rightParen) ? [] : try list { (parser) throws(SQLError) in try parser.parseAttribute() }
       try expect(.rightParen)
       return .createType(Syntax.CreateType(name: name, definition: .composite(attributes), position: position))
     }
     try expect(.enum)
     try expect(.leftParen)
-    let labels = at(.rightParen) ? [] : try list { (parser) throws(SyntaxError) in try parser.parseString() }
+    let labels = at(.rightParen) ? [] : try list { (parser) throws(SQLError) in try parser.parseString() }
     try expect(.rightParen)
     return .createType(Syntax.CreateType(name: name, definition: .enumeration(labels), position: position))
   }
 
   /// `(subtype = float8, subtype_diff = float8mi)`.
-  private mutating func parseRangeParts() throws(SyntaxError) -> Syntax.RangeParts {
+  private mutating func parseRangeParts() throws(SQLError) -> Syntax.RangeParts {
     var subtype: Syntax.TypeName?
     var multirange: QualifiedName?
-    _ = try parenthesized { (parser) throws(SyntaxError) in
+    _ = try parenthesized { (parser) throws(SQLError) in
       let position = parser.here
       let option = try parser.parseLabel()
       try parser.expect(.equals)
@@ -37,22 +37,22 @@ extension SQLParser {
       case "subtype_opclass", "collation", "subtype_diff": _ = try parser.parseQualifiedName()
       case "canonical": throw parser.unsupported("the CANONICAL function of a range", at: position)
       default:
-        throw SyntaxError(.syntaxError, "type attribute \"\(option)\" not recognized")
+        throw SQLError(.syntaxError, "type attribute \"\(option)\" not recognized")
       }
     }
     guard let subtype else {
-      throw SyntaxError(.syntaxError, "type attribute \"subtype\" is required")
+      throw SQLError(.syntaxError, "type attribute \"subtype\" is required")
     }
     return Syntax.RangeParts(subtype: subtype, multirange: multirange)
   }
 
-  private mutating func parseAttribute() throws(SyntaxError) -> Syntax.Attribute {
+  private mutating func parseAttribute() throws(SQLError) -> Syntax.Attribute {
     var attribute = Syntax.Attribute(name: try parseName(), type: try parseTypeName())
     if take(.collate) { attribute.collation = try parseAnyName() }
     return attribute
   }
 
-  mutating func parseCreateDomain(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseCreateDomain(_ position: Int) throws(SQLError) -> Statement {
     try expect(.domain)
     let name = try parseAnyName()
     _ = take(.as)
@@ -74,7 +74,7 @@ extension SQLParser {
   }
 
   /// TYPE or DOMAIN: from that word on.
-  mutating func parseAlterType(_ position: Int) throws(SyntaxError) -> Statement {
+  mutating func parseAlterType(_ position: Int) throws(SQLError) -> Statement {
     let kind: Syntax.ObjectKind = at(.domain) ? .domain : .type
     advance()
     let name = try parseAnyName()
@@ -97,7 +97,7 @@ extension SQLParser {
     return .alterType(Syntax.AlterType(kind: kind, name: name, action: action, position: position))
   }
 
-  private mutating func parseEnumAction(_ position: Int) throws(SyntaxError) -> Syntax.AlterType.Action {
+  private mutating func parseEnumAction(_ position: Int) throws(SQLError) -> Syntax.AlterType.Action {
     switch (token.keyword, peek().keyword) {
     case (.add, .value):
       advance()
@@ -118,7 +118,7 @@ extension SQLParser {
       try expect(.to)
       return .renameValue(old, to: try parseString())
     case (.add, .attribute), (.drop, .attribute), (.alter, .attribute):
-      return .attributes(try list { (parser) throws(SyntaxError) in try parser.parseAttributeAction() })
+      return .attributes(try list { (parser) throws(SQLError) in try parser.parseAttributeAction() })
     case (.rename, .attribute):
       advance()
       advance()
@@ -133,7 +133,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseAttributeAction() throws(SyntaxError) -> Syntax.AttributeAction {
+  private mutating func parseAttributeAction() throws(SQLError) -> Syntax.AttributeAction {
     let verb = token.keyword
     guard verb == .add || verb == .drop || verb == .alter else { throw unexpected() }
     advance()
@@ -158,7 +158,7 @@ extension SQLParser {
     }
   }
 
-  private mutating func parseDomainAction() throws(SyntaxError) -> Syntax.AlterType.Action {
+  private mutating func parseDomainAction() throws(SQLError) -> Syntax.AlterType.Action {
     switch token.keyword {
     case .set:
       advance()

@@ -73,8 +73,10 @@ package struct Extension: Sendable {
 extension ScalarFunction {
   /// The same code as a function of the catalog's, perhaps behind an operator.
   package func known(as name: String, routine: UInt32, symbol: String? = nil) -> ScalarFunction {
-    let specialise = specialise.map { make in
-      { @Sendable (types: [SQLType]) throws(SQLError) -> ScalarFunction in
+    // Not by `map`: Swift 6.3 crashes on a closure with a typed error that is written where a generic value is wanted.
+    var specialise = specialise
+    if let make = specialise {
+      specialise = { @Sendable (types: [SQLType]) throws(SQLError) -> ScalarFunction in
         try make(types).known(as: name, routine: routine, symbol: symbol)
       }
     }
