@@ -57,6 +57,8 @@ void synod_name_thread(const char *name);
 void synod_end_exclusivity_checks(void);
 /// Asks the processor for the cache line at `address`, which need not be readable.
 static inline void synod_prefetch(const void *address) { __builtin_prefetch(address); }
+/// `is ? a : b` without a branch, where the processor would guess wrong every other time. LLVM makes one of the plain form in loops.
+static inline long synod_choose(_Bool is, long a, long b) { return __builtin_unpredictable(is) ? a : b; }
 /// The lowest address and the size in bytes of the calling thread's stack; 0 or an error number.
 int synod_stack_bounds(uintptr_t *start, size_t *size);
 /// getrandom(2); 0 or errno.

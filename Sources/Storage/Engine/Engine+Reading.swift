@@ -18,7 +18,7 @@ extension Engine {
       // Nothing in it is old enough (or there is nothing in it).
       if unsafe tree.oldestVersion > snapshot { continue }
       let record = unsafe tree.get(key, snapshot)
-      if unsafe tree.hasRangeDeletions {
+      if unsafe tree.hasRangeDeletions(after: record?.version ?? .zero) {
         let deleted = unsafe tree.rangeDeletions?.newestVersion(covering: key, atMost: snapshot) ?? .zero
         if unsafe deleted > (record?.version ?? .zero) { return nil }
       }
@@ -43,7 +43,7 @@ extension Engine {
       // Sources are in order of versions: nothing in the rest is newer either.
       if unsafe tree.newestVersion <= floor && tree.newestVersion != .zero { return nil }
       var newest = unsafe tree.get(key, Version(UInt64.max), after: floor)?.version ?? .zero
-      if unsafe tree.hasRangeDeletions {
+      if unsafe tree.hasRangeDeletions(after: max(newest, floor)) {
         newest = unsafe max(
           newest, tree.rangeDeletions?.newestVersion(covering: key, atMost: Version(UInt64.max)) ?? .zero)
       }

@@ -356,6 +356,7 @@ package final class Memtable: @unchecked Sendable {
     unsafe deletionSizeBytes += sets.last.map { $0.deletions.sizeBytes } ?? 0
     let address = unsafe UInt(bitPattern: Unmanaged.passUnretained(list).toOpaque())
     unsafe arena.base.atomic64(TreeLayout.rangeDeletions).pointee.store(UInt64(address), ordering: .releasing)
+    unsafe arena.base.atomic64(TreeLayout.newestRangeDeletion).pointee.max(version.rawValue, ordering: .releasing)
     note(version)
   }
 

@@ -201,7 +201,7 @@ struct MemtableNode {
     var length = count
     while length > 1 {
       let half = length >> 1
-      first = unsafe self.head(first &+ half &- 1) < head ? first &+ half : first
+      first = synod_choose(unsafe self.head(first &+ half &- 1) < head, first &+ half, first)
       length &-= half
     }
     return unsafe self.head(first) < head ? first &+ 1 : first

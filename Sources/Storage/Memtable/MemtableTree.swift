@@ -12,6 +12,8 @@ enum TreeLayout {
   static let newestVersion = 80
   /// The address of the current list of range deletions, or 0: 8 bytes.
   static let rangeDeletions = 88
+  /// The version of the newest of them, or 0: 8 bytes.
+  static let newestRangeDeletion = 96
   /// For keys that begin alike in the last four bits of their first byte, the version of the newest entry, or 0: 8 bytes each.
   /// Every statement asks whether the catalog has changed, which it has not while rows are written.
   private static let spaces = 128
@@ -48,6 +50,12 @@ struct MemtableTree {
   @inline(__always)
   var hasRangeDeletions: Bool {
     unsafe base.atomic64(TreeLayout.rangeDeletions).pointee.load(ordering: .acquiring) != 0
+  }
+
+  /// One TRUNCATE would else have every read of every table search the list, until the next flush.
+  @inline(__always)
+  func hasRangeDeletions(after version: Version) -> Bool {
+    unsafe base.atomic64(TreeLayout.newestRangeDeletion).pointee.load(ordering: .acquiring) > version.rawValue
   }
 
   /// The current list of range deletions; it lives as long as the memtable.

@@ -267,7 +267,9 @@ package struct BlockView {
   private func lowerBound(_ target: UInt64, from: Int) -> Int {
     var low = from
     var length = unsafe restartCount &- from
-    while length > 0 {
+    guard length > 0 else { return low }
+    // As many steps for each target.
+    while length > 1 {
       let half = length >> 1
       if length > 16 {
         // Both places of the next step, while this one waits for memory.
@@ -276,11 +278,10 @@ package struct BlockView {
       } else if length > 4 {
         unsafe synod_prefetch(prefixes + (restartCount &* 8 &+ (low &+ half) &* 4))
       }
-      let isBefore = unsafe restartPrefix(low &+ half) < target
-      low = isBefore ? low &+ half &+ 1 : low
-      length = isBefore ? length &- half &- 1 : half
+      low = synod_choose(unsafe restartPrefix(low &+ half &- 1) < target, low &+ half, low)
+      length &-= half
     }
-    return low
+    return synod_choose(unsafe restartPrefix(low) < target, low &+ 1, low)
   }
 
   /// In a block that restarts at every entry: the first entry at or after (key, version), or nil after the last.
@@ -288,10 +289,28 @@ package struct BlockView {
   package func seekIndex(_ key: UnsafeRawBufferPointer, _ version: UInt64, tails: UnsafePointer<UInt64>? = nil)
     -> BlockEntry?
   {
-    let index = unsafe restartsBefore(key, version, tails: tails)
+    unsafe indexEntry(restartsBefore(key, version, tails: tails))
+  }
+
+  /// The same of what `restartsBefore` has found.
+  @inline(__always)
+  func indexEntry(_ index: Int) -> BlockEntry? {
     if index < 0 { return .damaged }
     guard unsafe index < restartCount else { return nil }
-    return unsafe entry(at: restartOffset(index))
+    let offset = unsafe restartOffset(index)
+    // Its value mostly ends in the next line.
+    unsafe synod_prefetch(base + offset + 56)
+    return unsafe entry(at: offset)
+  }
+
+  /// How far `key` lies from the restart before `index` to that one, from 0 to 1; nil where their prefixes do not tell.
+  @inline(__always)
+  func fraction(of key: UnsafeRawBufferPointer, before index: Int) -> Float? {
+    guard index > 0 else { return nil }
+    let (low, high) = unsafe (restartPrefix(index &- 1), restartPrefix(index))
+    let target = unsafe keyHead(key, after: commonPrefixLength)
+    guard low < target, target <= high else { return nil }
+    return Float(target &- low) / Float(high &- low)
   }
 
   /// How an entry that shares just the `matched` first bytes of `key` compares with all of it (negative: it comes before), and

@@ -1,3 +1,4 @@
+internal import CSynod
 package import Encoding
 internal import Glibc
 package import Platform
@@ -223,9 +224,13 @@ package final class Table: @unchecked Sendable {
     if leafChild.minimumVersion > version.rawValue || leafChild.maximumVersion <= floor { return unsafe .absent }
     if let hash, try !mayContain(hash, leafChild.filter) { return unsafe .absent }
     let leaf = unsafe try view(cached(leafChild.handle, .leaf), leafChild.handle, .leaf)
-    guard let leafEntry = unsafe leaf.seekIndex(key, version.rawValue) else { return unsafe .absent }
+    let place = unsafe leaf.restartsBefore(key, version.rawValue)
+    guard let leafEntry = unsafe leaf.indexEntry(place) else { return unsafe .absent }
     let dataChild = unsafe try child(leaf, leafEntry, ofRoot: false)
     if dataChild.minimumVersion > version.rawValue || dataChild.maximumVersion <= floor { return unsafe .absent }
+    if let fraction = unsafe leaf.fraction(of: key, before: place) {
+      prefetch(dataChild.handle, around: fraction)
+    }
     let block = unsafe try cached(dataChild.handle, .data)
     let data = unsafe try view(block, dataChild.handle, .data)
     let found = unsafe data.find(key, version.rawValue)
@@ -240,6 +245,18 @@ package final class Table: @unchecked Sendable {
       return unsafe TableLookup(
         outcome: found.isDelete ? .delete : .put, version: Version(found.version),
         value: UnsafeRawBufferPointer(start: data.base + found.valueOffset, count: found.valueLength))
+    }
+  }
+
+  /// Asks for a data block's arrays, and with them for the entries that they will name if its keys are evenly spread, as serial and
+  /// random ones are: one wait for memory instead of two.
+  @inline(__always)
+  private func prefetch(_ handle: BlockHandle, around fraction: Float) {
+    guard let block = unsafe index.prefetchBlock(number, handle.offset) else { return }
+    let place = Int(fraction * Float(TableOptions.usualBlockSizeBytes)) &+ 128
+    // A search begins at the restart before its key: this reaches it where rows have a hundred bytes.
+    for line in stride(from: max(place &- 896, 256), to: place &+ 256, by: 64) {
+      unsafe synod_prefetch(block + line)
     }
   }
 

@@ -2,7 +2,8 @@
 package struct TableOptions: Sendable {
   /// Entries in a data block before the next begins, bytes before compression. What a point read of a large database costs is
   /// mostly the reading of one block (docs/table-format.md).
-  package var blockSizeBytes = 4 << 10
+  package var blockSizeBytes = usualBlockSizeBytes
+  static var usualBlockSizeBytes: Int { 4 << 10 }
   /// An index leaf's size before the next begins; each leaf has its own filter.
   package var indexBlockSizeBytes = 16 << 10
   /// Every so many entries a data block holds a whole key. A point read decodes half as many: with 16 that was a third of what
