@@ -1,3 +1,4 @@
+package import Platform
 package import Syntax
 package import Values
 
@@ -58,7 +59,7 @@ package struct TableScan: Sendable {
   /// The slot that `keySlot` becomes if a system column asks for the key.
   package var possibleKeySlot: FrameSlot?
   /// The version that AS OF names, constant or with parameters.
-  package var asOf: TypedExpression?
+  @Rare package var asOf: TypedExpression?
   /// ONLY: the rows that lie in the table itself.
   package var isOnly = false
   /// Planned: the table stands for the one that is named.
@@ -66,7 +67,7 @@ package struct TableScan: Sendable {
   /// What policies say of the rows: all must hold before anything else looks at one.
   package var guards: [TypedExpression] = []
   /// Planned: the rows that are enough for what reads them.
-  var enough: FirstRows?
+  @Rare var enough: FirstRows?
   package func slot(_ column: ColumnDescriptor) -> FrameSlot { base + column.place }
   var columnSlots: Range<FrameSlot> { base..<base + table.columns.count }
   /// Those that it writes.

@@ -143,7 +143,7 @@ extension IndexDescriptor {
     w.put(predicate) { $0.put($1) }
   }
   init(_ r: inout CatalogReader) throws(SQLError) {
-    self.init(id: try r.id(), name: try r.string(), schema: try r.id(), table: try r.id(), storage: try r.id())
+    self.init(Fields(id: try r.id(), name: try r.string(), schema: try r.id(), table: try r.id(), storage: try r.id()))
     isUnique = try r.bool()
     isPrimary = try r.bool()
     constraint = try r.optional { r throws(SQLError) in try r.id() }

@@ -164,42 +164,6 @@ package enum IndexMethod: UInt8, Sendable, CaseIterable {
   }
 }
 
-/// An index. The primary index is the table itself: its entries are the rows.
-package struct IndexDescriptor: Hashable, Sendable {
-  package var id: ObjectID
-  package var name: String
-  package var schema: ObjectID
-  package var table: ObjectID
-  /// Where the entries are; for the primary index, where the table's rows are.
-  package var storage: ObjectID
-  package var method = IndexMethod.btree
-  /// The operators of an exclusion constraint, key by key; empty if it is none.
-  package var exclusion: [String] = []
-  package var isUnique = false
-  package var isPrimary = false
-  /// UNIQUE or PRIMARY KEY constraint with this index's name: pg_constraint.oid.
-  package var constraint: ObjectID?
-  package var deferrable = false
-  package var initiallyDeferred = false
-  package var nullsNotDistinct = false
-  package var keys: [IndexKey] = []
-  package var predicate: StoredExpression?
-  /// The index of the partitioned table that this one of its partition is part of.
-  package var parent: ObjectID?
-  /// INCLUDE: the numbers of columns that go with the index and are no part of its key.
-  package var included: [Int] = []
-  /// What it was declared WITH, as `name=value`.
-  package var options: [String] = []
-
-  /// Whether equal keys are refused as they are written. A constraint that can be deferred is looked at later, so that its
-  /// index holds them all.
-  package var refusesDuplicates: Bool { isUnique && !deferrable }
-
-  /// Whether it has an entry for each part of a row's values, rather than one a row: most GIN indexes, and of the others those
-  /// over words, pieces of text, shapes or one range.
-  package var hasItems: Bool { keys.contains { $0.items != nil } }
-}
-
 /// A table with its columns, constraints and indexes.
 package final class TableDescriptor: Sendable {
   package let id: ObjectID

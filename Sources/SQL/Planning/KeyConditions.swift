@@ -13,7 +13,7 @@ struct KeyCondition {
     case lower(RangeBound)
     case upper(RangeBound)
     /// A range whose ends are both known: LIKE 'prefix%'.
-    case prefix(lower: RangeBound, upper: RangeBound?)
+    indirect case prefix(lower: RangeBound, upper: RangeBound?)
     /// A range that overlaps or touches another, or contains a value.
     case overlaps(TypedExpression)
   }

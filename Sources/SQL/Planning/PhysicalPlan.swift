@@ -1,3 +1,4 @@
+package import Platform
 internal import Synchronization
 package import Values
 
@@ -89,19 +90,19 @@ package struct AccessPath: Sendable {
   /// Conditions on the first columns.
   package var equal: [KeyBound] = []
   /// Conditions on the column after those.
-  package var lower: RangeBound?
-  package var upper: RangeBound?
+  @Rare package var lower: RangeBound?
+  @Rare package var upper: RangeBound?
   /// More of them: which is the narrowest shows when it runs. Their conditions stay filters.
   package var otherEnds: [(bound: RangeBound, isLower: Bool)] = []
   /// Without ends: the entries are left out whose column after the equal ones is null.
   package var skipsNulls = false
   /// In the place of all bounds; `index` is that of its first list.
   var listing: Listing?
-  package var nearest: NearestOrder?
+  @Rare package var nearest: NearestOrder?
   /// What the range of an exclusion constraint must overlap or touch. Columns between the equal ones and it are skipped.
-  package var overlapped: TypedExpression?
+  @Rare package var overlapped: TypedExpression?
   /// The rows' `ctid`, in the place of all other conditions.
-  package var identities: KeyBound?
+  @Rare package var identities: KeyBound?
   package var skips: Skips?
   package var reverse = false
   /// Everything that is needed is in the index's key.
@@ -115,10 +116,10 @@ package struct AccessPath: Sendable {
   /// What its first columns equal, as far as those are single values.
   var equalValues: [TypedExpression] { equal.compactMap { if case .equal(let value) = $0 { value } else { nil } } }
   /// Whether the column after the equal ones is bounded.
-  var hasEnds: Bool { lower != nil || upper != nil || skipsNulls || overlapped != nil }
+  var hasEnds: Bool { $lower || $upper || skipsNulls || $overlapped }
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
-    !equal.isEmpty || hasEnds || listing != nil || identities != nil || skips != nil
+    !equal.isEmpty || hasEnds || listing != nil || $identities || skips != nil
   }
 }
 
@@ -146,7 +147,7 @@ package struct ScanPlan: Sendable {
   package var scan: TableScan
   package var path: AccessPath
   /// Tested on each entry of an index, before its row is fetched.
-  package var entryFilter: TypedExpression?
+  @Rare package var entryFilter: TypedExpression?
   /// Tested on each row.
   package var filter: TypedExpression?
   /// Places of the columns to decode, those of the filter first.

@@ -6,6 +6,11 @@
   // Written out, as those of TypeID.
   @inlinable package static func == (a: ObjectID, b: ObjectID) -> Bool { a.rawValue == b.rawValue }
   @inlinable package static func < (a: ObjectID, b: ObjectID) -> Bool { a.rawValue < b.rawValue }
+  /// What dictionaries ask for. Nobody chooses these numbers, so one multiplication does instead of SipHash's 150 instructions.
+  @inlinable package func _rawHashValue(seed: Int) -> Int {
+    let product = (UInt64(rawValue) ^ UInt64(truncatingIfNeeded: seed)).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
+    return Int(truncatingIfNeeded: product.high ^ product.low)
+  }
   @usableFromInline package var description: String { "\(rawValue)" }
 
   /// The first id of a user's object, as in PostgreSQL.

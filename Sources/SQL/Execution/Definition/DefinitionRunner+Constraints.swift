@@ -158,8 +158,9 @@ extension DefinitionRunner {
     tellImplicitIndex(name, "PRIMARY KEY", table, isNew: isNew)
     let id = if let id { id } else { try newID() }
     let index = IndexDescriptor(
-      id: id, name: name, schema: table.schema, table: table.id, storage: table.storage, isUnique: true,
-      isPrimary: true, constraint: try newID(), keys: keys, included: included)
+      .init(
+        id: id, name: name, schema: table.schema, table: table.id, storage: table.storage, isUnique: true,
+        isPrimary: true, constraint: try newID(), keys: keys, included: included))
     try makePrimary(index, table, isNew: isNew, isOnly: isOnly)
     guard !isOnly, !table.isPartitioned else { return }
     // Those that inherit get no key, but its NOT NULL.
@@ -221,8 +222,9 @@ extension DefinitionRunner {
     tellImplicitIndex(name, "UNIQUE", table, isNew: isNew)
     let id = try newID()
     var index = IndexDescriptor(
-      id: id, name: name, schema: table.schema, table: table.id, storage: id, isUnique: true,
-      constraint: try newID(), nullsNotDistinct: nullsNotDistinct, keys: keys, included: included)
+      .init(
+        id: id, name: name, schema: table.schema, table: table.id, storage: id, isUnique: true,
+        constraint: try newID(), nullsNotDistinct: nullsNotDistinct, keys: keys, included: included))
     (index.deferrable, index.initiallyDeferred) = (
       constraint.deferral.isDeferrable, constraint.deferral.initiallyDeferred
     )

@@ -29,8 +29,9 @@ extension DefinitionRunner {
     keys = keys.filter { $0.operation == "=" } + keys.filter { $0.operation != "=" }
     let id = try newID()
     var index = IndexDescriptor(
-      id: id, name: try exclusionName(constraint, labels, table), schema: table.schema, table: table.id, storage: id,
-      constraint: try newID(), keys: keys.map(\.key))
+      .init(
+        id: id, name: try exclusionName(constraint, labels, table), schema: table.schema, table: table.id, storage: id,
+        constraint: try newID(), keys: keys.map(\.key)))
     tellImplicitIndex(index.name, "EXCLUDE", table, isNew: isNew)
     index.method = .gist
     index.exclusion = keys.map(\.operation)

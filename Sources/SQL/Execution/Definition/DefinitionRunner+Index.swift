@@ -45,8 +45,9 @@ extension DefinitionRunner {
     }
     let id = try newID()
     var index = IndexDescriptor(
-      id: id, name: name, schema: table.schema, table: table.id, storage: id, method: method, isUnique: create.unique,
-      nullsNotDistinct: create.nullsNotDistinct, keys: keys, included: included, options: options)
+      .init(
+        id: id, name: name, schema: table.schema, table: table.id, storage: id, method: method, isUnique: create.unique,
+        nullsNotDistinct: create.nullsNotDistinct, keys: keys, included: included, options: options))
     if let condition = create.condition {
       let bound = try binder.rowCondition(condition, table, .indexPredicate, isWritten: true)
       guard bound.volatility == .immutable else {
