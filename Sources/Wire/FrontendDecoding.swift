@@ -48,6 +48,19 @@ extension MessageDecoder {
     return message
   }
 
+  /// Whether the frame holds these bytes and no others.
+  @inline(__always)
+  func isBody(of frame: Frame, _ expected: StaticString) -> Bool {
+    guard frame.body.count == expected.utf8CodeUnitCount else { return false }
+    return buffer.withBytes { bytes in
+      for place in 0..<expected.utf8CodeUnitCount {
+        let byte: UInt8 = bytes.integer(at: frame.body.offset + place)
+        if unsafe byte != expected.utf8Start[place] { return false }
+      }
+      return true
+    }
+  }
+
   /// Decodes a frame of `nextFrame` on a server.
   package func decodeFrontend(_ frame: Frame) throws(WireError) -> FrontendMessage {
     try buffer.withBytes { (bytes) throws(WireError) -> FrontendMessage in

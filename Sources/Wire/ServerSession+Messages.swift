@@ -25,6 +25,13 @@ extension ServerSession {
   private mutating func nextMessage() throws(WireError) -> Action {
     while let frame = try input.nextFrame() {
       if isSkipping, frame.type != UInt8(ascii: "S"), frame.type != UInt8(ascii: "X") { continue }
+      // Three of the four messages of a prepared statement are nearly always these very bytes.
+      switch UnicodeScalar(frame.type) {
+      case "D" where input.isBody(of: frame, "P\0"): return run(.describe, .describe(.portal("")))
+      case "E" where input.isBody(of: frame, "\0\0\0\0\0"): return run(.execute, .execute(portal: "", rowLimit: 0))
+      case "S" where frame.body.count == 0 && !isSkipping: return run(.sync, .sync(failed: false))
+      default: break
+      }
       do throws(WireError) {
         if let action = try action(for: try input.decodeFrontend(frame)) { return action }
       } catch {

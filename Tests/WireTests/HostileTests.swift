@@ -106,6 +106,37 @@ import Wire
     serve(bytes, &dice, open: true)
   }
 
+  /// The usual Describe, Execute and Sync are known by their bytes, without being decoded.
+  @Test(arguments: ["DP\0", "E\0\0\0\0\0", "S"])
+  func whatIsNearlyUsualMeansWhatItDecodesTo(_ usual: String) throws {
+    let body = Array(usual.utf8.dropFirst())
+    var bodies = [body, body + [0], Array(body.dropLast())]
+    for place in body.indices {
+      bodies.append(body)
+      bodies[bodies.count - 1][place] = UInt8(ascii: "S")
+    }
+    for body in bodies {
+      let bytes: [UInt8] = Array(usual.utf8.prefix(1)) + [0, 0, 0, UInt8(body.count + 4)] + body
+      var decoder = MessageDecoder(side: .frontend, maximumMessageSize: 100)
+      decoder.append(bytes)
+      let whole = try decoder.nextFrame()
+      let frame = try #require(whole)
+      let expected: ServerSession.Action
+      do throws(WireError) {
+        switch try decoder.decodeFrontend(frame) {
+        case .describe(let target): expected = .describe(target)
+        case .execute(let portal, let limit): expected = .execute(portal: portal, rowLimit: limit)
+        default: expected = .sync(failed: false)
+        }
+      } catch { expected = .fail(error.report) }
+      var session = ServerSession(options: .init(tls: .unavailable))
+      begin(&session)
+      session.receive(bytes)
+      let action = session.next()
+      #expect(action == expected, "\(bytes)")
+    }
+  }
+
   /// A good conversation, cut short or with some bytes changed.
   @Test(arguments: 1...200)
   func mutated(_ seed: UInt64) throws {

@@ -49,7 +49,7 @@ extension EventLoop {
 
   /// Takes the next things to do, and sleeps until there are any.
   private func refill() {
-    batch.removeAll(keepingCapacity: true)
+    if !batch.isEmpty { batch.removeAll(keepingCapacity: true) }
     nextItem = 0
     if nextReady > 0 {
       ready.removeFirst(nextReady)
@@ -82,7 +82,9 @@ extension EventLoop {
   /// Looks for events for a moment before it sleeps, where the loop has had one source's only and looking has lately found
   /// some. The number of events found, 0 where it may as well sleep.
   private func spin() -> Int32 {
-    guard solo.maySpin(), group.count > 1, !group.isSpinning.exchange(true, ordering: .acquiring) else { return 0 }
+    guard solo.maySpin(), case let group = group, group.count > 1,
+      !group.isSpinning.exchange(true, ordering: .acquiring)
+    else { return 0 }
     defer { group.isSpinning.store(false, ordering: .releasing) }
     let start = synod_boot_nanoseconds()
     var (count, spent): (Int32, UInt64) = (0, 0)

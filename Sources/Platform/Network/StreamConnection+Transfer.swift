@@ -61,7 +61,7 @@ extension StreamConnection {
   /// Sends bytes after everything sent before. Copies only what the kernel does not take now; ignored once closed.
   package func send(_ bytes: UnsafeRawBufferPointer) {
     sendWithheld()
-    guard bytes.count > 0, phase == .open || phase == .connecting, brokenOutput == nil else { return }
+    guard bytes.count > 0, phase == .open || phase == .connecting, !$brokenOutput else { return }
     if let session {
       if let failure = unsafe session.encrypt(bytes) { return end(.tls(failure)) }
       return flush()
@@ -90,7 +90,7 @@ extension StreamConnection {
   package func send(_ head: UnsafeRawBufferPointer, _ body: UnsafeRawBufferPointer) {
     sendWithheld()
     guard head.count > 0, body.count > 0, session == nil, outlet == nil, pending.isEmpty, phase == .open,
-      brokenOutput == nil
+      !$brokenOutput
     else {
       unsafe send(head)
       return unsafe send(body)
@@ -107,7 +107,7 @@ extension StreamConnection {
   package func answer(_ bytes: RawSpan) {
     // A handler that has lost the loop is in no round: its answer would wait for the whole of the next one.
     guard mayWithhold, EventLoop.isCrowded, loop.isTurnedByCaller, bytes.byteCount <= Self.largestWithheldSizeBytes,
-      phase == .open, session == nil, !isLineEnd, pending.isEmpty, withheld.isEmpty, case .none = brokenOutput
+      phase == .open, session == nil, !isLineEnd, pending.isEmpty, withheld.isEmpty, !$brokenOutput
     else { return send(bytes) }
     unsafe bytes.withUnsafeBytes { unsafe withheld.append($0) }
   }
@@ -176,14 +176,14 @@ extension StreamConnection {
   /// should hold. The handler's `drained` is not called meanwhile.
   /// - Returns: false where the connection broke or was aborted, or the time was up.
   package func waitUntilSent(toAtMost limit: Int = 0, timeoutNanoseconds: UInt64 = .max) -> Bool {
-    guard bufferedBytes > limit else { return phase == .open && brokenOutput == nil }
+    guard bufferedBytes > limit else { return phase == .open && !$brokenOutput }
     let deadline = synod_boot_nanoseconds().addingReportingOverflow(timeoutNanoseconds)
     return EventLoop.blocking {
       isWaitingForRoom = true
       defer { isWaitingForRoom = false }
       while phase == .open {
         flush()
-        if brokenOutput != nil { return false }
+        if $brokenOutput { return false }
         if phase == .open && bufferedBytes <= limit { return true }
         let now = synod_boot_nanoseconds()
         if !deadline.overflow && now >= deadline.partialValue { return false }

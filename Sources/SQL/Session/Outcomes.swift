@@ -1,4 +1,5 @@
 internal import Encoding
+internal import Platform
 internal import Storage
 internal import Synchronization
 internal import Syntax
@@ -295,7 +296,7 @@ extension SQLSession {
 
   /// The transaction is over.
   func forgetOutcome(committed: Bool) {
-    let had = assignedNumber != nil || settledKey != nil || keyedStatement != nil
+    let had = assignedNumber != nil || settledKey != nil || $keyedStatement
     guard had else { return }
     if let number = assignedNumber { database.outcomes.ended(number) }
     assignedNumber = nil

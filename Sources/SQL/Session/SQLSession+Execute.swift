@@ -134,11 +134,11 @@ extension SQLSession {
             return tag
           }
         } else {
-          if keyedStatement != nil { keyedStatement = nil }
+          if $keyedStatement { keyedStatement = nil }
           try freshSnapshot()
         }
         let tag = try perform(prepared, parameters, sink, &hasShown)
-        if keyedStatement != nil { keyedStatement?.tag = tag }
+        if $keyedStatement { keyedStatement?.tag = tag }
         closePast()
         if isOwn { try commit(mayDefer: mayDefer, tag: tag) }
         if pendingCommit == nil { sink.completed(tag) }

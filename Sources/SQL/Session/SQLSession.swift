@@ -67,7 +67,7 @@ package final class SQLSession {
   /// Comparing `temporary` with nil copies it, which every statement would do several times.
   @safe @exclusivity(unchecked) private(set) var hasTemporary = false
   /// What there was of them when the transaction began: a rollback goes back to it.
-  @safe @exclusivity(unchecked) var temporaryAtBegin: TemporaryObjects?
+  @Rare var temporaryAtBegin: TemporaryObjects?
   /// Where temporary rows lay that this transaction has made or dropped.
   @safe @exclusivity(unchecked) var touchedStorages: Set<ObjectID> = []
   @safe @exclusivity(unchecked) var seenCatalog: SeenCatalog?
@@ -174,7 +174,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var assignedNumber: Int64?
   @safe @exclusivity(unchecked) var settledKey: String?
   /// The only statement of the transaction so far, if there is an idempotency key and no block.
-  @safe @exclusivity(unchecked) var keyedStatement: KeyedStatement?
+  @Rare var keyedStatement: KeyedStatement?
   /// What reads must show, and the last that this session committed (SessionToken.swift).
   var tokenVersion: UInt64 = 0
 
@@ -271,7 +271,7 @@ package final class SQLSession {
       ? modes.isolation?.rawValue ?? defaults.isolationName : SQLSession.name(begun.isolation)
     follow(begun)
     settingsAtBegin = (settings.values, settings.generation)
-    temporaryAtBegin = temporary
+    if hasTemporary || $temporaryAtBegin { temporaryAtBegin = temporary }
     // Transactions that a procedure begins are later than its CALL.
     transactionStart = routines.depth == 0 ? statementStart : EvaluationContext.clock()
   }
@@ -337,7 +337,7 @@ package final class SQLSession {
     if !rowChanges.isEmpty { rowChanges.removeAll(keepingCapacity: true) }
     unrevertedChanges &+= 1
     if notifications != nil { settleNotifications() }
-    if assignedNumber != nil || settledKey != nil || keyedStatement != nil { forgetOutcome(committed: true) }
+    if assignedNumber != nil || settledKey != nil || $keyedStatement { forgetOutcome(committed: true) }
     if !localSettings.isEmpty {
       for (name, value) in localSettings {
         settings.set(name, value)
@@ -379,7 +379,7 @@ package final class SQLSession {
   }
 
   private func ended() {
-    if assignedNumber != nil || settledKey != nil || keyedStatement != nil { forgetOutcome(committed: false) }
+    if assignedNumber != nil || settledKey != nil || $keyedStatement { forgetOutcome(committed: false) }
     // One that was taken over is known to whoever began it.
     spare = isAdopted ? nil : transaction
     (transaction, pastCatalog) = (nil, nil)

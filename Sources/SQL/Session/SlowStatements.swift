@@ -145,13 +145,14 @@ extension SQLSession {
   func measurement(_ prepared: PreparedStatement) -> Measurement? {
     let slow = database.slowStatements
     guard slow.awaitsAny(at: statementStart), !prepared.isInternal else { return nil }
+    let awaitings = slow.awaitings.load(ordering: .relaxed)
+    guard prepared.unawaitedAt != awaitings else { return nil }
     // Many rows of VALUES have no plan worth the reading of their text.
     if case .insert(let insert)? = prepared.statement, case .query(let query) = insert.source,
       case .values(let rows) = query.body, rows.count > Syntax.ValueRows.insertedTreeLimit
     {
       return nil
     }
-    let awaitings = slow.awaitings.load(ordering: .relaxed)
     // Finding a statement's shape takes as long as parsing it: one answers for all of a pattern.
     let asked = prepared.pattern.flatMap { sharedPlans.statement(like: $0) } ?? prepared
     guard asked.unawaitedAt != awaitings else { return nil }

@@ -47,7 +47,7 @@ extension Connection {
   /// for it.
   private func beginWork(_ shared: inout Shared) {
     shared.activity.state = .active
-    if !shared.isAnnounced { sql?.expectStatement() }
+    if !shared.isAnnounced { unsafe sql.uncounted?.use { $0.expectStatement() } }
     shared.isAnnounced = false
     if let why = shared.ending { sql?.cancel(why) }
   }
@@ -58,7 +58,7 @@ extension Connection {
     let now = LinuxClock().wallNanoseconds
     statementStart = now
     shared.withLock { shared in
-      if sql?.status == .idle { shared.activity.transactionStart = now }
+      if case .idle = status { shared.activity.transactionStart = now }
       beginWork(&shared)
       shared.activity.query = text
       shared.activity.queryStart = now

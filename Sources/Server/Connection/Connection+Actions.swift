@@ -81,8 +81,7 @@ extension Connection {
   }
 
   var status: Wire.TransactionStatus {
-    guard let sql else { return .idle }
-    switch sql.status {
+    switch unsafe sql.uncounted?.use({ $0.status }) ?? .idle {
     case .idle: return .idle
     case .inBlock: return .active
     case .failed: return .failed
@@ -113,7 +112,7 @@ extension Connection {
   }
 
   /// Ends a step that may have left a commit behind, which is then waited for.
-  private func finishStep() {
+  private func finishStep(_ session: SQLSession) {
     guard let pending = session.pendingCommit else { return complete() }
     awaitsCommit = true
     // The commits of a round share a write.
@@ -138,6 +137,7 @@ extension Connection {
   // MARK: Statements
 
   private func query(_ text: String) {
+    let (session, sink): (SQLSession, WireSink) = (session, sink)
     begin(text)
     sink.begin(describes: true)
     session.closePortal("")
@@ -148,13 +148,14 @@ extension Connection {
       } else {
         try services.options.refusal?.check(text)
         try session.execute(text, sink)
-        finishStep()
+        finishStep(session)
       }
     } catch { fail(error) }
     finish()
   }
 
   private func execute(_ name: String, _ rowLimit: Int) {
+    let (session, sink): (SQLSession, WireSink) = (session, sink)
     do throws(SQLError) {
       let portal = try session.portal(name)
       begin(portal.statement.text)
@@ -163,7 +164,7 @@ extension Connection {
       // its commit, and it can be run again unseen after a serialization failure.
       let isPart = session.isInImplicitTransaction || !wire.isSyncNext
       if try !session.execute(portal, maxRows: rowLimit, isPart: isPart, sink) { wire.output.portalSuspended() }
-      finishStep()
+      finishStep(session)
     } catch { fail(error) }
     finish()
   }
@@ -175,32 +176,35 @@ extension Connection {
     do throws(SQLError) {
       try session.call(function, answer) { (statement) throws(SQLError) in
         begin(statement.text)
-        return try decodeParameters(message, statement)
+        return try decodeParameters(message, statement, session)
       }
       wire.output.functionCallResponse(answer.value)
-      finishStep()
+      finishStep(session)
     } catch { fail(error) }
     finish()
   }
 
   private func sync(failed: Bool) {
+    let session = session
     if session.isInImplicitTransaction { resumeWork() }
     do throws(SQLError) {
       try session.sync(sink)
-      finishStep()
+      finishStep(session)
     } catch { fail(error) }
   }
 
   private static func parameterType(_ oid: UInt32) -> SQLType { SQLType(oid == 0 ? .unknown : TypeID(oid)) }
 
   private func bind(_ message: BindMessage) throws(SQLError) {
+    let session = session
     let statement = try session.statement(message.statement)
     noteWork(statement.text)
-    let parameters = try decodeParameters(message, statement)
+    let parameters = try decodeParameters(message, statement, session)
     let portal = try session.bind(message.portal, statement, parameters)
-    let columns = statement.columns?.count ?? 0
     let formats = message.resultFormats
-    if formats.count > 0 {
+    // libpq names one format even for text, which a portal has unless it is told otherwise.
+    if formats.count > 1 || formats.format(0, in: wire.input.buffer) == .binary {
+      let columns = statement.columns?.count ?? 0
       guard formats.count == 1 || formats.count == columns || columns == 0 else {
         session.messageFailed()
         throw SQLError(
@@ -212,7 +216,7 @@ extension Connection {
   }
 
   private func decodeParameters(
-    _ message: BindMessage, _ statement: PreparedStatement
+    _ message: BindMessage, _ statement: PreparedStatement, _ session: SQLSession
   ) throws(SQLError) -> [Datum] {
     let types = statement.parameterTypes
     let formats = message.parameterFormats
@@ -231,6 +235,7 @@ extension Connection {
       )
     }
     var data: [Datum] = []
+    if types.isEmpty { return data }
     data.reserveCapacity(types.count)
     do throws(SQLError) {
       let characters = wire.characters
@@ -262,8 +267,9 @@ extension Connection {
       describe(statement.columns, [])
     case .portal(let name):
       let portal = try session.portal(name)
-      try requireDescribable(portal.columns)
-      describe(portal.columns, portal.resultFormats)
+      let columns = portal.columns
+      try requireDescribable(columns)
+      describe(columns, portal.resultFormats)
     }
   }
 

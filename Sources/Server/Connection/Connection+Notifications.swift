@@ -1,4 +1,5 @@
 internal import Logging
+internal import Platform
 internal import SQL
 internal import Wire
 
@@ -29,7 +30,9 @@ extension Connection {
 
   /// Writes what there is to tell into the output.
   func tellNotifications() {
-    guard let sql, sql.isListening, sql.status == .idle, !isReplaying else { return }
+    guard unsafe sql.uncounted?.use({ $0.isListening }) == true, let sql, sql.status == .idle, !isReplaying else {
+      return
+    }
     guard let said = sql.takeNotifications() else { return turnAway() }
     write(said)
   }

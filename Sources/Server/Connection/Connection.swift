@@ -1,4 +1,5 @@
 internal import Logging
+internal import Platform
 internal import SQL
 internal import Synchronization
 internal import Syntax
@@ -135,7 +136,7 @@ package final class Connection: @unchecked Sendable {
   package func received(_ bytes: RawSpan) {
     if departure != nil { return receivedAtDeparture(bytes) }
     request.unreadSizeBytes += bytes.byteCount
-    sql?.isReadConfirmed = false
+    unsafe sql.uncounted?.use { $0.isReadConfirmed = false }
     wire.receive(bytes)
     turn()
   }

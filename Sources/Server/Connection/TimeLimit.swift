@@ -88,7 +88,7 @@ extension Connection {
 
   /// The statement that begins now has the time that `statement_timeout` says now.
   func renewStatementLimit() {
-    let limit = sql?.timeouts.statement ?? 0
+    let limit = unsafe sql.uncounted?.use { $0.timeouts.statement } ?? 0
     setLimit(limit > 0 ? .statement : nil, milliseconds: Int(limit))
   }
 

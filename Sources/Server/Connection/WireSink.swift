@@ -242,8 +242,7 @@ final class ParameterDecoder {
     _ span: RawSpan, _ type: SQLType, isBinary: Bool, _ characters: (any CharacterSet)?, _ session: SQLSession
   ) throws(SQLError) -> Datum {
     try unsafe span.withUnsafeBytes { (buffer) throws(SQLError) in
-      let isText = !isBinary || [.text, .varchar, .bpchar, .name, .unknown].contains(type.id)
-      if isText, let characters {
+      if let characters, !isBinary || [.text, .varchar, .bpchar, .name, .unknown].contains(type.id) {
         let text: [UInt8]
         do throws(WireError) { text = unsafe try characters.decoded(buffer) } catch { throw SQLError(error) }
         return try Bytes.with(text) { (bytes) throws(SQLError) in
@@ -260,6 +259,8 @@ final class ParameterDecoder {
       } else if type.id == .text || type.id == .varchar || type.id == .unknown {
         try TextScan.checkUTF8(bytes)
         return .bytes(bytes.array)
+      } else if type.id == .int4 || type.id == .int8, let number = try? TypeCodec.parseInt(bytes, type.id) {
+        return .int(number)
       }
       return try session.parameter(bytes, type, isBinary: isBinary, arena)
     }

@@ -16,9 +16,7 @@ package enum TypeCodec {
   ) throws(SQLError) -> Value {
     switch type.id {
     case .text, .varchar, .bpchar, .unknown, .pgNodeTree, .citext: return Value(arena.copy(text))
-    case .int4: return Value(try parseInt(text, Int64(Int32.min), Int64(Int32.max), "integer"))
-    case .int8: return Value(try parseInt(text, Int64.min, Int64.max, "bigint"))
-    case .int2: return Value(try parseInt(text, Int64(Int16.min), Int64(Int16.max), "smallint"))
+    case .int4, .int8, .int2: return Value(try parseInt(text, type.id))
     case .bool: return Value(try parseBool(text))
     case .float8: return Value(try parseDouble(text, isReal: false))
     case .float4: return Value(try parseDouble(text, isReal: true))
@@ -73,9 +71,18 @@ package enum TypeCodec {
     }
   }
 
+  /// A `smallint`, `integer` or `bigint`.
+  package static func parseInt(_ text: Bytes, _ type: TypeID) throws(SQLError) -> Int64 {
+    switch type {
+    case .int4: try parseInt(text, Int64(Int32.min), Int64(Int32.max), "integer")
+    case .int2: try parseInt(text, Int64(Int16.min), Int64(Int16.max), "smallint")
+    default: try parseInt(text, Int64.min, Int64.max, "bigint")
+    }
+  }
+
   static func parseInt(_ text: Bytes, _ low: Int64, _ high: Int64, _ name: String) throws(SQLError) -> Int64 {
     // Nearly all integers are a few digits, perhaps with a minus: no blank, no overflow to look for.
-    if text.count > 0, text.count <= 18 {
+    if text.count > 0, text.count <= 19 {
       var value: Int64 = 0
       var isPlain = true
       var isFirst = true
@@ -92,6 +99,8 @@ package enum TypeCodec {
         }
         isFirst = false
       }
+      // Nineteen digits fit into 64 bits, but may reach the sign's.
+      if value < 0 { isPlain = false }
       if isMinus { value = 0 &- value }
       if isPlain, value >= low, value <= high { return value }
     }
