@@ -16,7 +16,8 @@ import Testing
       "--small", "--no-install", "--clients", "2", "--without", "etcd", "--only", "embedded", "--only", "SELECT by",
       "--only",
       "TPC-B, serializable", "--only", "group by", "--only", "COPY", "--only", "write-skew", "--only", "replicated",
-      "--only", "costs", "--only", "coordination", "--only", "changes", "--only", "lasting", "--synod",
+      "--only", "costs", "--only", "coordination", "--only", "changes", "--only", "lasting", "--only",
+      "one client program", "--synod",
       Synod.executable.path, "--directory",
       scratch.path, "--output", scratch.path + "/results",
     ]

@@ -419,6 +419,11 @@ def served(options):
             "put", "Durable put of one row or key, served", counted(clients, "client"), clients, SQL + ["redis", "etcd"],
             lambda world, system, clients=clients: put(world, system, clients),
             "an INSERT by pgbench -M prepared; SET with appendfsync=always by redis-benchmark; /v3/kv/put of etcd's JSON gateway"))
+    for clients in options.clients:
+        cases.append(Case(
+            "put", "Durable put by one client program, served", counted(clients, "client"), clients, SQL + ["redis"],
+            lambda world, system, clients=clients: put_alike(world, system, clients),
+            "the same INSERT and SET, both by one thread of peers/puts.c"))
     for level in LEVELS:
         for clients in options.clients:
             cases.append(Case(
@@ -542,39 +547,63 @@ def insert_rows(world, server, clients, size=100, more=(), longer=1):
     script = os.path.join(world.work, "insert.sql")
     with open(script, "w") as file:
         file.write(f"\\set id random(1, 9223372036854775806)\nINSERT INTO put VALUES (:id, '{'v' * size}');\n")
-    # The same keys for all, but others in each run, or they would be there already.
-    server.puts = getattr(server, "puts", 0) + 1
     return pgbench(
-        world, server, ["-f", script, "--random-seed", str(SEED + server.puts), *more], clients, what="put", longer=longer,
-        make=lambda server: psql(server, "DROP TABLE IF EXISTS put", "CREATE TABLE put (id bigint PRIMARY KEY, value text)"))
+        world, server, ["-f", script, "--random-seed", next_seed(server), *more], clients, what="put", longer=longer, make=make_put)
+
+
+def make_put(server) -> None:
+    psql(server, "DROP TABLE IF EXISTS put", "CREATE TABLE put (id bigint PRIMARY KEY, value text)")
+
+
+def next_seed(server) -> str:
+    """The same keys for all, but others in each run, or they would be there already."""
+    server.puts = getattr(server, "puts", 0) + 1
+    return str(SEED + server.puts)
+
+
+def driven(world, server, program: str, clients: int, *more: str) -> dict:
+    """The figures of a server under one of the programs in peers/."""
+    command = [world.peer(program), str(server.port), str(clients), str(world.options.seconds), *more]
+    cpu, written = server.processor_seconds(), machine.device_bytes(world.work)
+    found = json.loads(machine.output(command))
+    return flat(found) | costs_since(world, server, cpu, written, found["operations"])
+
+
+def costs_since(world, server, cpu: float, written: int | None, done: int) -> dict:
+    figures = {"operations": done, "cpu_us": (server.processor_seconds() - cpu) * 1e6 / done}
+    if written is not None:
+        figures["bytes"] = (machine.device_bytes(world.work) - written) / done
+    return figures
+
+
+def put_alike(world, system: str, clients: int) -> dict:
+    server, session = world.server(system), []
+    if system in SQL:
+        prepared(server, "put", make_put)
+        session = [server.environment["PGUSER"], server.environment["PGDATABASE"]]
+    return driven(world, server, "puts", clients, next_seed(server), *session)
 
 
 def put(world, system, clients):
     server = world.server(system)
     if system in SQL:
         return insert_rows(world, server, clients)
-    cpu, written = server.processor_seconds(), machine.device_bytes(world.work)
     if system == "etcd":
-        found = json.loads(machine.output([world.peer("etcd_put"), str(server.port), str(clients), str(world.options.seconds)]))
-        figures, done = flat(found), found["operations"]
-    else:
-        def benchmark(count):
-            text = machine.output(
-                ["redis-benchmark", "-p", str(server.port), "-c", str(clients), "-n", str(count), "-t", "set", "-d", "100", "-r",
-                 "1000000000", "--csv"])
-            names, values = [re.findall(r'"([^"]*)"', line) for line in text.strip().splitlines()[-2:]]
-            return dict(zip(names, values))
-        probe = float(benchmark(max(200, 20 * clients))["rps"])
-        cpu, written = server.processor_seconds(), machine.device_bytes(world.work)
-        done = max(200, int(probe * world.options.seconds))
-        found = benchmark(done)
-        figures = {"per_second": float(found["rps"])}
-        for source, target in (("p50", "p50"), ("p95", "p95"), ("p99", "p99"), ("max", "max")):
-            figures[target] = float(found[f"{source}_latency_ms"]) * 1000
-    figures["cpu_us"] = (server.processor_seconds() - cpu) * 1e6 / done
-    if written is not None:
-        figures["bytes"] = (machine.device_bytes(world.work) - written) / done
-    return figures
+        return driven(world, server, "etcd_put", clients)
+
+    def benchmark(count):
+        text = machine.output(
+            ["redis-benchmark", "-p", str(server.port), "-c", str(clients), "-n", str(count), "-t", "set", "-d", "100", "-r",
+             "1000000000", "--csv"])
+        names, values = [re.findall(r'"([^"]*)"', line) for line in text.strip().splitlines()[-2:]]
+        return dict(zip(names, values))
+
+    probe = float(benchmark(max(200, 20 * clients))["rps"])
+    cpu, written = server.processor_seconds(), machine.device_bytes(world.work)
+    done = max(200, int(probe * world.options.seconds))
+    found = benchmark(done)
+    figures = {part: float(found[f"{part}_latency_ms"]) * 1000 for part in ("p50", "p95", "p99", "max")}
+    return {"per_second": float(found["rps"])} | figures | costs_since(world, server, cpu, written, done)
 
 
 def copy(world, system):

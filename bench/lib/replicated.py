@@ -1,6 +1,4 @@
 """Three nodes each: what replication costs, and how long a leader's death is felt."""
-import json
-import os
 import statistics
 
 import cases
@@ -40,17 +38,8 @@ def put(world, system, clients):
     three = cluster(world, system)
     three.find_leader()
     before, sizes = three.sent_bytes(), wire_sizes(three)
-    if system == "etcd":
-        cpu, written = three.processor_seconds(), machine.device_bytes(world.work)
-        found = json.loads(machine.output([world.peer("etcd_put"), str(three.port), str(clients), str(world.options.seconds)]))
-        figures = cases.flat(found)
-        done = figures["operations"] = found["operations"]
-        figures["cpu_us"] = (three.processor_seconds() - cpu) * 1e6 / done
-        if written is not None:
-            figures["bytes"] = (machine.device_bytes(world.work) - written) / done
-    else:
-        figures = cases.insert_rows(world, three, clients)
-        done = figures["operations"]
+    figures = cases.driven(world, three, "etcd_put", clients) if system == "etcd" else cases.insert_rows(world, three, clients)
+    done = figures["operations"]
     after = three.sent_bytes()
     if before is not None and after is not None and after > before:
         figures["wire_bytes"] = (after - before) / done

@@ -22,11 +22,9 @@
 //
 // HTTP/2 as far as it takes: heads are written without compression, and those of answers are not read, only whether they end a call.
 #define _GNU_SOURCE
+#include "loopback.h"
 #include "measure.h"
-#include <arpa/inet.h>
-#include <netinet/tcp.h>
 #include <stdatomic.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 enum { data_frame = 0, head_frame = 1, reset_frame = 3, settings_frame = 4, ping_frame = 6, goaway_frame = 7, window_frame = 8 };
@@ -69,12 +67,8 @@ static size_t text(uint8_t *to, const char *value) {
 }
 
 static void connect_line(struct line *l) {
-  struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-  int on = 1;
   memset(l, 0, sizeof *l);
-  l->fd = socket(AF_INET, SOCK_STREAM, 0);
-  setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (connect(l->fd, (struct sockaddr *)&address, sizeof address)) die("etcd_calls", "cannot connect");
+  l->fd = connect_loopback(port);
   l->stream = -1;
   uint8_t hello[64];
   memcpy(hello, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", 24);

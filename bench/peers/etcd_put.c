@@ -1,10 +1,8 @@
 // Puts to etcd through its JSON gateway, a connection for each client, requests one after the other.
 //
 //   etcd_put PORT CLIENTS SECONDS
+#include "loopback.h"
 #include "measure.h"
-#include <arpa/inet.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 static int port;
@@ -12,11 +10,7 @@ static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuv
 
 static void *open_socket(struct client *c) {
   (void)c;
-  int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
-  struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (connect(fd, (struct sockaddr *)&address, sizeof address)) die("etcd", "cannot connect");
-  return (void *)(intptr_t)fd;
+  return (void *)(intptr_t)connect_loopback(port);
 }
 
 static void put(struct client *c) {

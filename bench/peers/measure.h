@@ -54,18 +54,21 @@ static uint64_t wait_until_due(struct client *c) {
   return c->due;
 }
 
+static inline void note_latency(struct client *c, uint64_t took) {
+  if (c->count == c->capacity) {
+    c->capacity = c->capacity ? c->capacity * 2 : 1 << 16;
+    c->latencies = realloc(c->latencies, c->capacity * sizeof *c->latencies);
+    if (!c->latencies) die("memory", "none left");
+  }
+  c->latencies[c->count++] = took > UINT32_MAX ? UINT32_MAX : (uint32_t)took;
+}
+
 static void *client_main(void *argument) {
   struct client *c = argument;
   while (now_ns() < c->end) {
     uint64_t start = c->rate ? wait_until_due(c) : now_ns();
     c->operation(c);
-    uint64_t took = now_ns() - start;
-    if (c->count == c->capacity) {
-      c->capacity = c->capacity ? c->capacity * 2 : 1 << 16;
-      c->latencies = realloc(c->latencies, c->capacity * sizeof *c->latencies);
-      if (!c->latencies) die("memory", "none left");
-    }
-    c->latencies[c->count++] = took > UINT32_MAX ? UINT32_MAX : (uint32_t)took;
+    note_latency(c, now_ns() - start);
   }
   return NULL;
 }
@@ -73,6 +76,25 @@ static void *client_main(void *argument) {
 static int by_value(const void *a, const void *b) {
   uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
   return (x > y) - (x < y);
+}
+
+/// What clients have done in `took` seconds, with `cpu` microseconds of this process.
+static void print_result(const struct client *clients, int count, double took, double cpu) {
+  uint64_t total = 0;
+  for (int i = 0; i < count; i++) total += clients[i].count;
+  uint32_t *all = malloc((total + 1) * sizeof *all);
+  uint64_t at = 0;
+  for (int i = 0; i < count; i++) {
+    memcpy(all + at, clients[i].latencies, clients[i].count * sizeof *all);
+    at += clients[i].count;
+  }
+  qsort(all, total, sizeof *all, by_value);
+#define AT(p) (total ? all[(uint64_t)((total - 1) * (p))] / 1e3 : 0)
+  printf(
+    "{\"clients\": %d, \"operations\": %llu, \"seconds\": %.3f, \"per_second\": %.1f, \"cpu_us\": %.2f, "
+    "\"latency_us\": {\"p50\": %.1f, \"p95\": %.1f, \"p99\": %.1f, \"p999\": %.1f, \"max\": %.1f}}\n",
+    count, (unsigned long long)total, took, total / took, total ? cpu / total : 0, AT(0.5), AT(0.95), AT(0.99), AT(0.999),
+    AT(1.0));
 }
 
 /// Before the time runs, the clients do the same for so long, all together: for caches.
@@ -94,26 +116,8 @@ static inline void run_at_rate(
     clients[i].end = start + (uint64_t)(seconds * 1e9);
     pthread_create(&threads[i], NULL, client_main, &clients[i]);
   }
-  uint64_t total = 0;
-  for (int i = 0; i < count; i++) {
-    pthread_join(threads[i], NULL);
-    total += clients[i].count;
-  }
-  double took = (now_ns() - start) / 1e9;
-  cpu = cpu_us() - cpu;
-  uint32_t *all = malloc((total + 1) * sizeof *all);
-  uint64_t at = 0;
-  for (int i = 0; i < count; i++) {
-    memcpy(all + at, clients[i].latencies, clients[i].count * sizeof *all);
-    at += clients[i].count;
-  }
-  qsort(all, total, sizeof *all, by_value);
-#define AT(p) (total ? all[(uint64_t)((total - 1) * (p))] / 1e3 : 0)
-  printf(
-    "{\"clients\": %d, \"operations\": %llu, \"seconds\": %.3f, \"per_second\": %.1f, \"cpu_us\": %.2f, "
-    "\"latency_us\": {\"p50\": %.1f, \"p95\": %.1f, \"p99\": %.1f, \"p999\": %.1f, \"max\": %.1f}}\n",
-    count, (unsigned long long)total, took, total / took, total ? cpu / total : 0, AT(0.5), AT(0.95), AT(0.99), AT(0.999),
-    AT(1.0));
+  for (int i = 0; i < count; i++) pthread_join(threads[i], NULL);
+  print_result(clients, count, (now_ns() - start) / 1e9, cpu_us() - cpu);
 }
 
 static inline void run_clients(int count, double seconds, void *(*open)(struct client *), void (*operation)(struct client *)) {
