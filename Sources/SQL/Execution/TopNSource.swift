@@ -4,7 +4,13 @@ internal import Values
 
 /// The first rows of an order: a heap of as many as are wanted, the last of them on top. A heap that outgrows work_mem becomes
 /// a sorted run on disk, and another is begun; the limit above then ends their merge.
+///
+/// Rows that come against the order, as when the newest of a table are wanted, would each sink through the whole heap. Then it is
+/// sorted, last row first, and used as a ring: the place that the last row leaves is the one for a new first row.
 final class TopNSource: EvaluatingSource {
+  /// How many rows of a ring a new one may pass on average. More are no cheaper than a heap.
+  private static let stepsForRow = 2
+
   private let input: RowSource
   private let layout: SortLayout
   private let saved: [FrameSlot]
@@ -13,6 +19,13 @@ final class TopNSource: EvaluatingSource {
   private var store: RowStore
   private var heap: [Int32] = []
   private var sequence: [Int] = []
+  private var isRing = false
+  /// Where in `heap` the last row is: nought unless it is a ring.
+  private var topPlace = 0
+  private var ringStepsLeft = 0
+  private var ringsGivenUp = 0
+  /// Of the rows that have entered the full heap one after another: how many they are, and when the latest arrived.
+  private var streak = (count: 0, arrived: 0)
   private var position = 0
   private var wanted = 0
   private var isFilled = false
@@ -76,7 +89,7 @@ final class TopNSource: EvaluatingSource {
         }
         continue
       }
-      let top = Int(heap[0])
+      let top = Int(heap[topPlace])
       // Nearly every row is refused by its first key.
       let value = unsafe try layout.expressions.value(0, frame, &context)
       let first = layout.orders[0].compare(value, store.value(top, layout.columns[0]))
@@ -105,6 +118,8 @@ final class TopNSource: EvaluatingSource {
   private func emptyHeap() {
     store.removeAll()
     (heap, sequence) = ([], [])
+    (isRing, topPlace, ringsGivenUp) = (false, 0, 0)
+    streak = (count: 0, arrived: 0)
   }
 
   private func spill() throws(SQLError) {
@@ -119,17 +134,47 @@ final class TopNSource: EvaluatingSource {
     try keepRow()
     sequence.append(arrived)
     let row = Int32(store.count - 1)
-    guard isAfter(heap[0], row) else {
+    guard isAfter(heap[topPlace], row) else {
       store.dropLast()
       sequence.removeLast()
       return
     }
-    heap[0] = row
-    siftDown(0)
+    if isRing { enterRing(row) } else { try enterHeap(row, arrived) }
     // Rows that left the heap stay in the store until they are many.
     let isFull = unsafe Uncounted(store).use { $0.isCheckDue && $0.isOverLimit }
     if isFull, store.count < 2 * wanted { return try spill() }
     if isFull || store.count > 4 * wanted + 1024 { compact() }
+  }
+
+  private func enterHeap(_ row: Int32, _ arrived: Int) throws(SQLError) {
+    heap[0] = row
+    siftDown(0)
+    streak = (count: arrived == streak.arrived + 1 ? streak.count + 1 : 1, arrived: arrived)
+    // Beside so many, a sort counts little even if it is in vain; after one that was, twice as many must come.
+    guard streak.count >> ringsGivenUp > 4 * heap.count + 16 else { return }
+    try sortHeap()
+    heap.reverse()
+    (isRing, ringStepsLeft) = (true, heap.count)
+    streak.count = 0
+  }
+
+  private func enterRing(_ row: Int32) {
+    var place = topPlace
+    topPlace = place + 1 == heap.count ? 0 : place + 1
+    ringStepsLeft += Self.stepsForRow
+    while place != topPlace {
+      let next = (place == 0 ? heap.count : place) - 1
+      guard isAfter(row, heap[next]) else { break }
+      heap[place] = heap[next]
+      place = next
+      ringStepsLeft -= 1
+    }
+    heap[place] = row
+    guard ringStepsLeft < 0 else { return }
+    // Sorted rows that begin with the last are a heap.
+    heap = Array(heap[topPlace...]) + Array(heap[..<topPlace])
+    ringsGivenUp += 1
+    (isRing, topPlace) = (false, 0)
   }
 
   private func compact() {
