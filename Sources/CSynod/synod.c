@@ -50,6 +50,7 @@ uint32_t synod_crc32c_portable(uint32_t seed, const void *bytes, size_t count) {
 }
 
 #if defined(__x86_64__)
+#include <wmmintrin.h>
 __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t seed, const void *bytes, size_t count) {
   const unsigned char *p = bytes;
   uint64_t crc = ~seed;
@@ -61,8 +62,35 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t seed, co
   for (; count > 0; count--, p++) crc = __builtin_ia32_crc32qi((uint32_t)crc, *p);
   return ~(uint32_t)crc;
 }
+
+enum { crc_lane_bytes = 512 };
+
+/// What `crc` becomes over a lane of zeros. The factor is x^(8 × crc_lane_bytes − 33) modulo the polynomial, reflected.
+__attribute__((target("sse4.2,pclmul"))) static inline uint64_t crc_behind_lane(uint64_t crc) {
+  __m128i product = _mm_clmulepi64_si128(_mm_cvtsi64_si128((long long)crc), _mm_cvtsi64_si128(0xdd7e3b0cll), 0);
+  return __builtin_ia32_crc32di(0, (uint64_t)_mm_cvtsi128_si64(product));
+}
+
+/// The instruction takes three cycles, and one can begin in each: three lanes side by side.
+__attribute__((target("sse4.2,pclmul"))) static uint32_t crc32c_lanes(uint32_t seed, const void *bytes, size_t count) {
+  const unsigned char *p = bytes;
+  for (; count >= 3 * crc_lane_bytes; count -= 3 * crc_lane_bytes, p += 3 * crc_lane_bytes) {
+    uint64_t crc[3] = {(uint32_t)~seed, 0, 0};
+    for (int at = 0; at < crc_lane_bytes; at += 8) {
+      for (int lane = 0; lane < 3; lane++) {
+        uint64_t word;
+        memcpy(&word, p + lane * crc_lane_bytes + at, 8);
+        crc[lane] = __builtin_ia32_crc32di(crc[lane], word);
+      }
+    }
+    seed = ~(uint32_t)(crc_behind_lane(crc_behind_lane(crc[0]) ^ crc[1]) ^ crc[2]);
+  }
+  return crc32c_sse42(seed, p, count);
+}
+
 uint32_t synod_crc32c(uint32_t seed, const void *bytes, size_t count) {
-  return __builtin_cpu_supports("sse4.2") ? crc32c_sse42(seed, bytes, count) : synod_crc32c_portable(seed, bytes, count);
+  if (!__builtin_cpu_supports("sse4.2")) return synod_crc32c_portable(seed, bytes, count);
+  return __builtin_cpu_supports("pclmul") ? crc32c_lanes(seed, bytes, count) : crc32c_sse42(seed, bytes, count);
 }
 #elif defined(__aarch64__)
 #include <arm_acle.h>

@@ -40,6 +40,17 @@ struct Seeded: RandomNumberGenerator {
     }
   }
 
+  @Test func everyLengthOfSeveralLanesAgreesWithTheTable() {
+    var random = Seeded(state: 1)
+    random.bytes(5000).withUnsafeBytes { all in
+      let wrong = (0...all.count).filter { start in
+        let (part, seed) = (UnsafeRawBufferPointer(rebasing: all[start...]), UInt32(truncatingIfNeeded: random.next()))
+        return crc32c(part, seed: seed) != crc32cPortable(part, seed: seed)
+      }
+      #expect(wrong.first == nil)
+    }
+  }
+
   @Test func checksumsContinue() {
     let bytes = Array("the one log".utf8)
     for cut in 0...bytes.count {
