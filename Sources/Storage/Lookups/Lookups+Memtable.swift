@@ -44,8 +44,8 @@ extension MemtableTree {
       let key = unsafe keys.all[search.place].key
       let version = unsafe search.leaf.stableVersion()
       let isItsLeaf = unsafe search.parent.isUnchanged(search.parentVersion)
-      if isItsLeaf, let near = unsafe record(near: SeekTarget(key), in: search.leaf, version) {
-        unsafe answer(search.place, newest(of: key, near: near, keys.snapshot))
+      if isItsLeaf, let found = unsafe candidate(for: SeekTarget(key), in: search.leaf, version) {
+        unsafe answer(search.place, newest(of: key, at: found, keys.snapshot))
       } else {
         unsafe answer(search.place, get(key, keys.snapshot))
       }
@@ -55,9 +55,9 @@ extension MemtableTree {
 
   private func mayHave(from least: UnsafeRawBufferPointer, through greatest: UnsafeRawBufferPointer) -> Bool {
     guard let (leaf, version) = unsafe descend(SeekTarget(least), leftmost: false) else { return true }
-    let fence = unsafe leaf.highFence
-    guard let near = unsafe record(near: SeekTarget(least), in: leaf, version) else { return true }
-    let next = near == 0 ? fence : near
+    let index = unsafe leaf.keys(before: SeekTarget(least), orEqual: false, base)
+    let next = unsafe index < leaf.count ? leaf.record(index) : leaf.highFence
+    guard unsafe leaf.isUnchanged(version) else { return true }
     return unsafe next != 0 && compareKeys(MemtableRecord(base, next).key, greatest) <= 0
   }
 }

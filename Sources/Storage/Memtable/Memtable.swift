@@ -31,6 +31,8 @@ package final class Memtable: @unchecked Sendable {
   /// first, and runs of neighbouring keys skip the descent.
   @exclusivity(unchecked) private var lastLeaf: MemtableNode
   @exclusivity(unchecked) private var isRun = false
+  /// The place behind that entry's in its leaf. Only a guess at the next.
+  @exclusivity(unchecked) private var nextIndex = 0
 
   /// Every list of range deletions that readers may still look at; the last is current.
   @exclusivity(unchecked) private var keptLists: [RangeDeletionList] = []
@@ -142,6 +144,7 @@ package final class Memtable: @unchecked Sendable {
     }
     let target = unsafe SeekTarget(key)
     let (leaf, index) = unsafe place(of: target)
+    unsafe nextIndex = index &+ 1
     let (count, head) = unsafe (leaf.count, target.head(leaf.skip))
     if unsafe index < count && leaf.head(index) == head && MemtableRecord(arena.base, leaf.record(index)).hasKey(key) {
       let newest = unsafe MemtableRecord(arena.base, leaf.record(index))
@@ -176,7 +179,7 @@ package final class Memtable: @unchecked Sendable {
   /// The leaf where `target` belongs, and how many of its keys come before it.
   @inline(__always)
   private func place(of target: SeekTarget) -> (leaf: MemtableNode, index: Int) {
-    if unsafe isRun && isAtEnd(target, of: lastLeaf) { return unsafe (lastLeaf, lastLeaf.count) }
+    if unsafe isRun && isPlace(nextIndex, of: target, in: lastLeaf) { return unsafe (lastLeaf, nextIndex) }
     if !(unsafe isRun && belongs(target, in: lastLeaf)) {
       let found = unsafe self.leaf(for: target)
       unsafe isRun = unsafe found.address == lastLeaf.address
@@ -185,12 +188,14 @@ package final class Memtable: @unchecked Sendable {
     return unsafe (lastLeaf, lastLeaf.keys(before: target, orEqual: false, arena.base))
   }
 
-  /// Whether the place of `target` is behind the last key of `leaf`, which takes no search: keys of a load ascend.
+  /// Whether just `index` keys of `leaf` come before `target`, which takes no search. The keys of a load ascend, but not at the end
+  /// of their leaf where those of another table follow.
   @inline(__always)
-  private func isAtEnd(_ target: SeekTarget, of leaf: MemtableNode) -> Bool {
+  private func isPlace(_ index: Int, of target: SeekTarget, in leaf: MemtableNode) -> Bool {
     let count = unsafe leaf.count
-    return unsafe count > 0 && order(leaf.record(count - 1), target) < 0
-      && (leaf.highFence == 0 || order(leaf.highFence, target) > 0)
+    guard index > 0, index <= count, unsafe order(leaf.record(index &- 1), target) < 0 else { return false }
+    if index < count { return unsafe order(leaf.record(index), target) >= 0 }
+    return unsafe leaf.highFence == 0 || order(leaf.highFence, target) > 0
   }
 
   /// Whether `target` lies between the fences of `leaf`.
@@ -240,6 +245,7 @@ package final class Memtable: @unchecked Sendable {
     unsafe lastLeaf = unsafe node
     let count = unsafe node.count
     let index = unsafe node.keys(before: target, orEqual: false, arena.base)
+    unsafe nextIndex = index &+ 1
     // A split at the right end has put the entry in already.
     if unsafe index < count && node.record(index) == offset { return }
     unsafe node.insertKey(at: index, target.head(node.skip), offset, in: arena.base)
@@ -268,8 +274,13 @@ package final class Memtable: @unchecked Sendable {
     let newSkip = commonPrefix(separator, high)
     unsafe newNode.skip = newSkip
     let firstMoved = isLeaf ? middle : middle + 1
-    if firstMoved < count {
-      for index in firstMoved..<count {
+    // Heads that stay the same are copied: each entry would be a wait for memory.
+    let keepsHeads = unsafe newSkip == node.skip
+    for index in firstMoved..<count {
+      if keepsHeads {
+        unsafe newNode.setHead(index - firstMoved, node.head(index))
+        unsafe newNode.setRecord(index - firstMoved, node.record(index))
+      } else {
         unsafe newNode.setKey(index - firstMoved, node.record(index), newSkip, arena.base)
       }
     }

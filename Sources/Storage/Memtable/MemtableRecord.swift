@@ -131,11 +131,16 @@ struct MemtableRecord {
   func compare(_ target: SeekTarget, skip: Int) -> Int {
     let count = unsafe keyCount
     let common = unsafe min(count, target.key.count)
-    if common > skip + 8 {
+    if common > skip + 16 {
       let order = unsafe memcmp(
         address + RecordLayout.headSizeBytes + skip + 8, target.key.baseAddress.unsafelyUnwrapped + skip + 8,
         common - skip - 8)
       if order != 0 { return Int(order) }
+    } else if common > skip + 8 {
+      // In a node that spans tables, a head ends before a row's number does: the last word decides, without a call.
+      let own = unsafe (address + RecordLayout.headSizeBytes + (common &- 8)).loadUnaligned(as: UInt64.self)
+      let other = unsafe (target.key.baseAddress.unsafelyUnwrapped + (common &- 8)).loadUnaligned(as: UInt64.self)
+      if own != other { return own.bigEndian < other.bigEndian ? -1 : 1 }
     }
     // Where one key ends within the eight bytes, the other has zeros there: the shorter comes first.
     return unsafe count - target.key.count

@@ -88,20 +88,21 @@ struct MemtableTree {
     return unsafe (node, version)
   }
 
-  /// The newest entry of the first key that is not before `target`, in the leaf where that belongs; or 0. O(log n).
+  /// The newest entry of the one key that may be `target`; or 0. O(log n).
   @inline(__always)
-  private func record(near target: SeekTarget) -> UInt32 {
+  private func candidate(for target: SeekTarget) -> UInt32 {
     while true {
       guard let (leaf, version) = unsafe descend(target, leftmost: false) else { continue }
-      if let record = unsafe record(near: target, in: leaf, version) { return record }
+      if let record = unsafe candidate(for: target, in: leaf, version) { return record }
     }
   }
 
   /// The same in its leaf; nil where the writer has changed that since `version`.
   @inline(__always)
-  func record(near target: SeekTarget, in leaf: MemtableNode, _ version: UInt64) -> UInt32? {
+  func candidate(for target: SeekTarget, in leaf: MemtableNode, _ version: UInt64) -> UInt32? {
     let index = unsafe leaf.keys(before: target, orEqual: false, base)
-    let record = unsafe index < leaf.count ? leaf.record(index) : 0
+    // The head tells that a key is missing: its neighbour's entry would be one more wait for memory.
+    let record = unsafe index < leaf.count && leaf.head(index) == target.head(leaf.skip) ? leaf.record(index) : 0
     return unsafe leaf.isUnchanged(version) ? record : nil
   }
 
@@ -111,12 +112,12 @@ struct MemtableTree {
     guard unsafe base.atomic64(TreeLayout.space(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue else {
       return nil
     }
-    return unsafe newest(of: key, near: record(near: SeekTarget(key)), snapshot)
+    return unsafe newest(of: key, at: candidate(for: SeekTarget(key)), snapshot)
   }
 
-  /// The same from what `record(near:)` has found.
+  /// The same from what `candidate(for:)` has found.
   @inline(__always)
-  func newest(of key: UnsafeRawBufferPointer, near offset: UInt32, _ snapshot: Version) -> MemtableRecord? {
+  func newest(of key: UnsafeRawBufferPointer, at offset: UInt32, _ snapshot: Version) -> MemtableRecord? {
     guard offset != 0 else { return nil }
     let record = unsafe MemtableRecord(base, offset)
     return unsafe record.hasKey(key) ? record.newest(atMost: snapshot, base) : nil

@@ -16,6 +16,8 @@ internal import Glibc
 //    in turn: a row, then its entries. So the leaf that took the last key of a space is remembered, looked at first, and,
 //    when it is full and the key comes behind its last one, followed by a new leaf (or by the next, if that has room), not
 //    split.
+// 5. A space that has the first half of a full leaf, and grows at its end, is parted from the spaces behind it. Else each of its
+//    keys would be searched for before theirs, and move them.
 //
 // A flat directory costs a memmove of 12 KiB per 64 insertions at a million keys (about 15 ns each): a third level would
 // cost every search more than it saves. The first leaf begins with room for eight, so that a transaction of one row pays
@@ -25,6 +27,9 @@ internal import Glibc
 struct KeyHead: BitwiseCopyable, Equatable {
   let high: UInt64
   let low: UInt64
+
+  /// The first five bytes: a table or an index.
+  var space: UInt64 { high >> 24 }
 
   @inline(__always)
   static func < (a: KeyHead, b: KeyHead) -> Bool { a.high != b.high ? a.high < b.high : a.low < b.low }
@@ -186,7 +191,7 @@ struct KeyIndex {
       unsafe insert(key, identifier: identifier, in: source)
       return nil
     }
-    let hint = Int(truncatingIfNeeded: head.high >> 24) & 7
+    let hint = Int(truncatingIfNeeded: head.space) & 7
     var index = unsafe Int(hints[hint])
     if unsafe !isIn(index, head) {
       index += 1
@@ -273,11 +278,12 @@ struct KeyIndex {
       if position.slot == 0 { unsafe directory.pointer(index).pointee.head = head }
       return index
     }
+    let leads = unsafe leaf.heads[0].space == head.space && 2 * position.slot >= leaf.count
     if unsafe position.slot == leaf.count {
       // Behind the last: into the next leaf where that has room, so that no leaf stays nearly empty beside another.
       if unsafe index + 1 < directory.count {
         let next = unsafe directory[index + 1].leaf
-        if unsafe next.count < next.capacity {
+        if unsafe next.count < next.capacity && (!leads || next.heads[0].space == head.space) {
           unsafe next.insert(head, identifier, at: 0)
           unsafe directory.pointer(index + 1).pointee.head = head
           return index + 1
@@ -288,7 +294,8 @@ struct KeyIndex {
       unsafe directory.insert(DirectoryEntry(head: head, leaf: right), at: index + 1)
       return index + 1
     }
-    let right = unsafe leaf.splitHalf()
+    let endsSpace = unsafe leads && leaf.heads[position.slot].space != head.space
+    let right = unsafe leaf.split(keeping: endsSpace ? position.slot : leaf.count / 2)
     let isLeft = unsafe position.slot <= leaf.count
     if isLeft {
       unsafe leaf.insert(head, identifier, at: position.slot)
@@ -412,10 +419,9 @@ private struct Leaf: BitwiseCopyable {
     return unsafe other
   }
 
-  /// Moves the upper half to a new leaf.
-  func splitHalf() -> Leaf {
+  /// Moves the other keys to a new leaf.
+  func split(keeping kept: Int) -> Leaf {
     let right = unsafe Leaf(capacity: capacity)
-    let kept = unsafe count / 2
     let moved = unsafe count - kept
     unsafe memcpy(right.heads, heads + kept, moved * 16)
     unsafe memcpy(right.identifiers, identifiers + kept, moved * 4)

@@ -105,6 +105,10 @@ struct DeferredWrites {
       let prefix = unsafe spaces[space]
       for index in 0..<(unsafe sorter.count) {
         let item = unsafe sorter[index]
+        // They lie in the order of their rows.
+        let later = unsafe writes.pointer(Int(sorter[min(index + 12, sorter.count - 1)].place))
+        unsafe prefetch(address: later)
+        unsafe prefetch(address: later + 1)
         let whole = KeyHead(
           high: prefix << 24 | item.head.high >> 40, low: item.head.high << 24 | item.head.low >> 40)
         unsafe body(writes[Int(item.place)], whole)
