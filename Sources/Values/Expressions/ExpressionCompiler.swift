@@ -329,13 +329,15 @@ struct ExpressionCompiler {
   ) throws(SQLError) {
     emit(Instruction(op: .move, dst: dst, a: constant(.bool(start)).raw), nil)
     var jumps: [Int] = []
-    for part in parts {
+    var search = try search(among: parts, isConjunction: op == .andStep, asCondition: false)
+    for (place, part) in parts.enumerated() {
+      begin(arm: place, of: &search)
       let free = freeRegister
       let x = try value(part)
       jumps.append(emit(Instruction(op: op, dst: dst, a: x.raw), part.position))
       freeRegister = free
     }
-    patch(jumps)
+    patch(jumps + search.pastAll)
   }
 
   private mutating func cases(
@@ -348,7 +350,9 @@ struct ExpressionCompiler {
       caseOperands.append(operand(held))
     }
     var done: [Int] = []
-    for item in branches {
+    var search = try search(among: branches.lazy.map(\.condition), asCondition: true)
+    for (place, item) in branches.enumerated() {
+      begin(arm: place, of: &search)
       let free = freeRegister
       defer { freeRegister = free }
       let skip = try branch(item.condition, whenTrue: false)
@@ -357,6 +361,7 @@ struct ExpressionCompiler {
       done.append(emit(Instruction(op: .jump), nil))
       patch(skip)
     }
+    patch(search.pastAll)
     if let otherwise {
       try value(otherwise, into: dst)
     } else {
@@ -436,37 +441,53 @@ struct ExpressionCompiler {
     let free = freeRegister
     defer { freeRegister = free }
     switch e.node {
-    case .and(let parts) where !whenTrue, .or(let parts) where whenTrue:
-      var jumps: [Int] = []
-      for part in parts { jumps += try branch(part, whenTrue: whenTrue) }
-      return jumps
-    case .and(let parts), .or(let parts):
-      // The other way round: any part may fall out of the whole.
-      var out: [Int] = []
-      for part in parts.dropLast() { out += try branch(part, whenTrue: !whenTrue) }
-      guard let last = parts.last else { return [] }
-      let jumps = try branch(last, whenTrue: whenTrue)
-      patch(out)
-      return jumps
+    case .and(let parts): return try branch(parts, isConjunction: true, whenTrue: whenTrue)
+    case .or(let parts): return try branch(parts, isConjunction: false, whenTrue: whenTrue)
     case .call(let f, let arguments):
-      if let intrinsic = f.intrinsic, arguments.count == 2, let op = ExpressionCompiler.opcode(intrinsic),
-        case .compare = intrinsic
-      {
+      if case .compare(let comparison, let kind)? = f.intrinsic, arguments.count == 2 {
         let (a, b) = (try value(arguments[0]), try value(arguments[1]))
-        let code: Opcode =
-          switch op.code {
-          case .compareInt: .branchInt
-          case .compareDouble: .branchDouble
-          case .compareBytes: .branchBytes
-          default: .branchOther
-          }
-        let aux = op.aux | (whenTrue ? Aux.branchWhenTrue : 0)
-        // `dst` carries the kind for branchOther, since `c` is the target.
-        return [emit(Instruction(op: code, aux: aux, dst: UInt16(op.c), a: a.raw, b: b.raw), e.position)]
+        return [branch(if: a, comparison, b, kind, whenTrue: whenTrue, at: e.position)]
       }
     default: break
     }
     let x = try value(e)
     return [emit(Instruction(op: .branchTrue, aux: whenTrue ? Aux.branchWhenTrue : 0, a: x.raw), e.position)]
+  }
+
+  private mutating func branch(
+    _ parts: [TypedExpression], isConjunction: Bool, whenTrue: Bool
+  ) throws(SQLError) -> [Int] {
+    var search = try search(among: parts, isConjunction: isConjunction, asCondition: true)
+    // Any part may decide for the jump; or, the other way round, fall out of the whole, and the last one jumps.
+    let anyJumps = isConjunction != whenTrue
+    var (jumps, out): ([Int], [Int]) = ([], [])
+    for (place, part) in parts.enumerated() {
+      begin(arm: place, of: &search)
+      if anyJumps || place == parts.count - 1 {
+        jumps += try branch(part, whenTrue: whenTrue)
+      } else {
+        out += try branch(part, whenTrue: !whenTrue)
+      }
+    }
+    if anyJumps { out += search.pastAll } else { jumps += search.pastAll }
+    patch(out)
+    return jumps
+  }
+
+  /// A comparison as a branch; the jump to patch.
+  mutating func branch(
+    if a: Operand, _ comparison: Intrinsic.Comparison, _ b: Operand, _ kind: Intrinsic.Operand, whenTrue: Bool,
+    at position: Int?
+  ) -> Int {
+    let code: Opcode =
+      switch kind {
+      case .int: .branchInt
+      case .double: .branchDouble
+      case .text: .branchBytes
+      case .bool, .numeric: .branchOther
+      }
+    let aux = comparison.mask | (whenTrue ? Aux.branchWhenTrue : 0)
+    // `dst` carries the kind for branchOther, since `c` is the target.
+    return emit(Instruction(op: code, aux: aux, dst: kind == .numeric ? 1 : 0, a: a.raw, b: b.raw), position)
   }
 }

@@ -69,7 +69,7 @@ package final class ScalarFunction: Sendable {
 /// What the compiler of expressions knows by itself. Comparisons are over two values of one physical kind.
 package enum Intrinsic: Sendable, Hashable {
   package enum Comparison: UInt8, Sendable { case equal, notEqual, less, lessOrEqual, greater, greaterOrEqual }
-  package enum Operand: UInt8, Sendable { case int, double, text, bool, numeric }
+  package enum Operand: UInt8, Sendable, CaseIterable { case int, double, text, bool, numeric }
   package enum Arithmetic: UInt8, Sendable { case add, subtract, multiply, divide, remainder }
   package enum Width: UInt8, Sendable { case int16, int32, int64, double, numeric }
   case compare(Comparison, Operand)

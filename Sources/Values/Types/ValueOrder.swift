@@ -16,6 +16,8 @@
   }
   @usableFromInline package let kind: Kind
 
+  init(kind: Kind) { self.kind = kind }
+
   package init?(_ type: TypeID) {
     switch type {
     case .bool: kind = .bool

@@ -51,6 +51,27 @@ import Testing
     #expect(session.lines("SELECT greatest(\(list(2100) { _ in "(SELECT t.a FROM t, t u)" }))").last == "1")
   }
 
+  /// Their arms are searched (ArmSearch.swift). A subquery over the same values is the oracle.
+  @Test func listsOfRowsAndCasesAnswerAsTheirValues() {
+    _ = session.lines(
+      """
+      CREATE TABLE u AS SELECT i, nullif(i % 50, 0) AS n, nullif('s' || i % 7, 's0')::varchar AS s FROM generate_series(1, 400) i
+      """)
+    let rows = list(60) { "(\($0 * 7 % 45), 's\($0 % 5)')" }
+    let first = "(SELECT min(place) FROM generate_series(1, 60) place WHERE place * 7 % 45 = n)"
+    let pairs = [
+      ("(n, s) IN (\(rows))", "(n, s) IN (VALUES \(rows))"),
+      ("(n, s) NOT IN (\(rows))", "(n, s) NOT IN (VALUES \(rows))"),
+      ("CASE n \(list(60, " ") { "WHEN \($0 * 7 % 45) THEN \($0)" }) END > 20", "\(first) > 20"),
+    ]
+    for (chain, oracle) in pairs {
+      for query in ["SELECT $ AS answer FROM u ORDER BY i", "SELECT i FROM u WHERE $ ORDER BY i"] {
+        let answer = session.lines(query.replacing("$", with: chain))
+        #expect(answer.count > 20 && answer == session.lines(query.replacing("$", with: oracle)), "\(query): \(chain)")
+      }
+    }
+  }
+
   @Test func manyExistenceTestsAreAllMade() {
     let tests = list(100, " AND ") { "EXISTS (SELECT FROM t u WHERE u.a = t.a AND u.a < \($0) + 1)" }
     #expect(session.lines("SELECT count(*) FROM t WHERE \(tests)").last == "1")

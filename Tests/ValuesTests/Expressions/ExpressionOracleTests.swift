@@ -101,7 +101,7 @@ import Values
       }
       return .null
     case .cases(_, let branches, let otherwise):
-      for branch in branches where try interpret(branch.condition, row, &c).isTrue {
+      for branch in branches where try holds(branch.condition, row, &c) {
         return try interpret(branch.result, row, &c)
       }
       guard let otherwise else { return .null }
@@ -128,6 +128,19 @@ import Values
     case .cast(let x, .relabel): return try interpret(x, row, &c)
     case .cast(let x, .function(let f)): return try call(f, try all([x], row, &c), &c)
     default: throw SQLError(.internalError, "not made by this test")
+    }
+  }
+
+  /// Where only true counts, an AND ends at a null.
+  private func holds(_ e: TypedExpression, _ row: [Value], _ c: inout EvaluationContext) throws(SQLError) -> Bool {
+    switch e.node {
+    case .and(let parts):
+      for part in parts where try !holds(part, row, &c) { return false }
+      return true
+    case .or(let parts):
+      for part in parts where try holds(part, row, &c) { return true }
+      return false
+    default: return try interpret(e, row, &c).isTrue
     }
   }
 
@@ -189,6 +202,33 @@ import Values
     #expect(failures > 50, "errors are among what is compared")
   }
 
+  /// Chains whose arms are searched (ArmSearch.swift): runs of arms that begin alike, with others between them.
+  @Test(arguments: 1...4 as ClosedRange<UInt64>)
+  func longChainsAsInterpreted(seed: UInt64) throws {
+    let e = Evaluator()
+    var maker = Maker(random: Dice(seed: seed), e: e)
+    var outcomes: [Outcome] = []
+    for round in 0..<60 {
+      let tree = try maker.chain()
+      let (compiled, condition) = (try CompiledExpression(tree), try CompiledExpression(tree, asCondition: true))
+      for _ in 0..<30 {
+        let row = try maker.columns.map { type in
+          Int.random(in: 0..<8, using: &maker.random) == 0 ? .null : try interpret(maker.key(type), [], &e.context)
+        }
+        let expected = outcome(.bool) { try interpret(tree, row, &e.context) }
+        outcomes.append(expected)
+        try row.withUnsafeBufferPointer { row in
+          let actual = outcome(.bool) { try compiled.evaluate(row: row.baseAddress!, &e.context) }
+          try #require(actual == expected, "seed \(seed), round \(round)")
+          guard case .value(let text) = expected else { return }
+          try #require(
+            try condition.matches(row: row.baseAddress!, &e.context) == (text == "t"), "seed \(seed), round \(round)")
+        }
+      }
+    }
+    for text in ["t", "f", nil] { #expect(outcomes.count { $0 == .value(text) } > 50) }
+  }
+
   @Test func errorsPointAtTheirOperator() throws {
     let e = Evaluator()
     let binder = TestBinder(resolver: e.resolver)
@@ -211,5 +251,48 @@ import Values
     #expect(try folded("now()").constantValue == nil)
     #expect(try folded("random() < 2").constantValue == nil)
     #expect(try e.text(folded("case when true then 1 else 1 / 0 end")) == "1")
+  }
+}
+
+extension ExpressionOracleTests.Maker {
+  /// Few values, of which some are equal and written otherwise.
+  fileprivate mutating func key(_ type: SQLType) throws -> TypedExpression {
+    if type == .bool { return .bool(Bool.random(using: &random)) }
+    let odd = type == .numeric || type == .float8 ? ["NaN", "-0", "3.0", "1e30"] : []
+    return try e.typed(((-12...12).map { "\($0)" } + odd).randomElement(using: &random)!, type)
+  }
+
+  private mutating func arms(isConjunction: Bool) throws -> [TypedExpression] {
+    let keys = columns.indices.shuffled(using: &random).prefix(Int.random(in: 1...2, using: &random))
+    var arms: [TypedExpression] = []
+    for _ in 0..<Int.random(in: 14...24, using: &random) {
+      var tests: [TypedExpression] = []
+      for column in keys {
+        let sides = [.column(column, columns[column]), try key(columns[column])].shuffled(using: &random)
+        tests.append(try e.resolver.operatorCall(isConjunction ? "<>" : "=", sides[0], sides[1], at: nil))
+      }
+      if Int.random(in: 0..<4, using: &random) == 0 { tests.append(try e.resolver.not(make(.bool, 2), at: nil)) }
+      arms.append(tests.count == 1 ? tests[0] : TypedExpression(isConjunction ? .or(tests) : .and(tests), .bool))
+    }
+    return arms
+  }
+
+  fileprivate mutating func chain() throws -> TypedExpression {
+    let shape = Int.random(in: 0..<3, using: &random)
+    var all: [TypedExpression] = []
+    for _ in 0..<Int.random(in: 1...2, using: &random) {
+      if Int.random(in: 0..<4, using: &random) == 0 { all.append(try make(.bool, 1)) }
+      all += try arms(isConjunction: shape == 0)
+    }
+    let chain =
+      switch shape {
+      case 0: TypedExpression(.and(all), .bool)
+      case 1: TypedExpression(.or(all), .bool)
+      default: TypedExpression(.cases(operand: nil, try all.map { ($0, try make(.bool, 1)) }, otherwise: nil), .bool)
+      }
+    // Within these, a chain jumps the other way round.
+    let other = TypedExpression.column(3, .bool)
+    return [chain, TypedExpression(.or([chain, other]), .bool), TypedExpression(.and([chain, other]), .bool)]
+      .randomElement(using: &random)!
   }
 }
