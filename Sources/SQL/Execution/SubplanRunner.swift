@@ -19,7 +19,7 @@ final class SubplanRunner {
   private var unread: (values: [Datum?], outer: [Datum]) = ([], [])
   private var isKnown = false
   private var exists = false
-  private var rows: SpillingSet?
+  private var rows: SubqueryRows?
   private var list: KeptRows?
   private var extremes: Extremes?
   /// Where `list` is there and the source has more: how many rows are collected next.
@@ -30,7 +30,6 @@ final class SubplanRunner {
   /// Of a correlated IN, ANY or ALL that was read to its end: for which values around, and how many more rows are compared one by
   /// one. Before that, the rows behind a match might fail, or never end.
   private var repeated: (outer: [Datum], settings: UInt64, rowsLeft: Int)?
-  private let probe: ValueBuffer
   private let pair = ValueBuffer(2)
   private let nested: EvaluationContext
   /// How often its plan was opened since `forget`.
@@ -38,7 +37,6 @@ final class SubplanRunner {
 
   init(_ planned: PlannedSubquery, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
-    probe = ValueBuffer(planned.columns.count)
     hashed = try planned.keys.map { (keys) throws(SQLError) in try HashedExistence(keys) }
     let nested = state.nestedBase()
     self.nested = nested
@@ -205,21 +203,7 @@ final class SubplanRunner {
     _ comparisons: [ScalarFunction], all: Bool, _ arguments: Arguments, _ context: inout EvaluationContext
   ) throws(SQLError) -> Value {
     guard let rows else { return try compareKept(comparisons, all: all, arguments, &context) }
-    var isPartial = false
-    for index in 0..<arguments.count {
-      probe[index] = arguments[index]
-      isPartial = isPartial || arguments[index].isNull
-    }
-    if isPartial {
-      let mayBeAmong = try rows.contains { (row) throws(SQLError) in
-        try context.stop.check()
-        return try compare(comparisons, arguments, { row[$0] }, all: all, &context).isNull
-      }
-      if mayBeAmong { return .sqlNull }
-    } else if try rows.contains(probe) {
-      return Value(!all)
-    }
-    return try compareKept(comparisons, all: all, arguments, &context)
+    return try rows.contains(arguments, &context).map { Value($0 != all) } ?? .sqlNull
   }
 
   private var outerValues: [Datum] { planned.bound.outer.map { Datum(state.frame[$0]) } }
@@ -234,12 +218,12 @@ final class SubplanRunner {
     return repeated.rowsLeft <= 0
   }
 
-  /// Rows are kept: for `= ANY` and `<> ALL` those without nulls as a set, for other comparisons only those that decide.
+  /// Rows are kept: for `= ANY` and `<> ALL` as a set, for other comparisons only those that decide.
   private func beginCollecting(_ comparisons: [ScalarFunction], all: Bool) throws(SQLError) {
     let signs = zip(comparisons, planned.columns).map { $0.comparison(with: $1.type.id) }
     let isHashable = signs.allSatisfy { $0 == (all ? .notEqual : .equal) }
     try prepare().open()
-    rows = isHashable ? SpillingSet(planned.columns.map(\.type), state) : nil
+    rows = isHashable ? SubqueryRows(planned.columns.map(\.type), state) : nil
     extremes =
       !isHashable && signs.count == 1 && signs[0] != nil
       ? ValueOrder(planned.columns[0].type.id).map(Extremes.init) : nil
@@ -258,17 +242,14 @@ final class SubplanRunner {
     while left > 0, try source.next() {
       left -= 1
       evaluator.arena.reset()
-      var isNull = false
       for index in columns.indices {
         values[index] = unsafe try Uncounted(columns[index]).value(state.frame, &evaluator.context)
-        if values[index].isNull { isNull = true }
       }
       if extremes != nil {
         extremes?.add(values[0])
-      } else if let set, !isNull {
+      } else if let set {
         try set.insert(values)
-      } else if set == nil || columns.count > 1 || kept.count == 0 {
-        // Beside a set of single values one null says all.
+      } else {
         unsafe try kept.add(values.buffer)
       }
     }
@@ -288,8 +269,6 @@ final class SubplanRunner {
       let values = try list.columns(row, from: 0, count: list.width)
       let result = try compare(comparisons, arguments, { values[$0] }, all: all, &context)
       if result.isNull { sawNull = true } else if result.bool != all { return Value(!all) }
-      // An equal row would have been found in the set.
-      if sawNull, rows != nil { break }
     }
     return sawNull ? .sqlNull : Value(all)
   }

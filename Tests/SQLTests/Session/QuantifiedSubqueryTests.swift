@@ -50,6 +50,25 @@ import Testing
     #expect(answers[0].count >= 14 && answers[0] == answers[1])
   }
 
+  /// With three columns, rows have nulls in more ways than sets are kept for.
+  @Test(arguments: ["64kB", "4MB"], ["id < 0", "id < 30", "id < 1500", "a + b + c > 0", "id % 9 = 0 AND a IS NULL"])
+  func rowsWithNullsMayBeThere(_ memory: String, _ condition: String) {
+    _ = session.lines(
+      """
+      SET work_mem = '\(memory)';
+      CREATE VIEW triple AS SELECT id, nullif(n % 900 * sign(id % 37), 0) AS a, nullif(id % 41, 0) AS b,
+        CASE WHEN id % 43 > 0 THEN id % 300 END AS c FROM item;
+      CREATE TABLE given AS SELECT id AS place, CASE WHEN id & 1 = 0 THEN a END AS x,
+        CASE WHEN id & 2 = 0 THEN b + id % 3 END AS y, CASE WHEN id & 4 = 0 THEN c END AS z FROM triple WHERE id % 17 = 0
+      """)
+    let rows = "FROM triple WHERE \(condition)"
+    let answers = [
+      "(x, y, z) IN (SELECT a, b, c \(rows))",
+      "(SELECT (ARRAY[false, NULL, true])[coalesce(max(coalesce(1 + 2 * (x = a AND y = b AND z = c)::int, 2)), 1)] \(rows))",
+    ].map { session.lines("SELECT \($0) AS answer FROM given ORDER BY place") }
+    #expect(answers[0].count > 100 && answers[0] == answers[1])
+  }
+
   @Test(arguments: [
     "35 IN (SELECT n FROM item)", "35 NOT IN (SELECT n FROM item)", "5 < ANY (SELECT n FROM item)",
     "5 > ALL (SELECT n FROM item)", "5 <> ANY (SELECT n FROM item)", "(35, 1) IN (SELECT n, kind FROM item)",
