@@ -50,6 +50,37 @@ import Testing
     #expect(searching >= 10, "seed \(seed)")
   }
 
+  @Test(arguments: [
+    ("int4", "n"), ("num", "CASE WHEN n = 190 THEN 'NaN' ELSE n / 3.0 END"), ("date", "date '2000-06-01' + n - 300"),
+    ("ts", "CASE WHEN n = 101 THEN '-infinity' ELSE timestamp '2024-01-01' + n * interval '1 hour' END"),
+  ])
+  func rangesAnswerAsAllPairsDo(_ type: String, _ element: String) throws {
+    let session = try session(seed: 1)
+    func value(_ column: String) -> String { "(SELECT \(element) FROM (SELECT \(column) AS n) v)" }
+    for (name, table) in [("p", "a"), ("q", "b")] {
+      // Ends are missing, ranges are empty, and some are null.
+      _ = session.lines(
+        """
+        CREATE TABLE \(name) AS SELECT id, k, x, r, \(type)multirange(r) - \(type)multirange(\(type)range(x, x, '[]')) AS m
+        FROM (SELECT id, k, \(value("lo + 1")) AS x, CASE WHEN hi < lo OR hi > 189 THEN NULL
+          ELSE \(type)range(\(value("lo")), \(value("hi")), (ARRAY['[]', '[)', '(]', '()'])[id % 4 + 1]) END AS r FROM \(table)) y;
+        ANALYZE \(name)
+        """)
+    }
+    let conditions = [
+      "p.r && q.r", "p.r @> q.x", "p.x <@ q.r", "p.r @> q.r", "p.r <@ q.r", "p.r -|- q.r", "p.m && q.r", "p.m @> q.m",
+      "p.m -|- q.m", "q.m @> p.x", "p.id < q.id AND p.r && q.r", "p.k = q.k AND q.r @> p.x",
+    ]
+    for condition in conditions {
+      for kind in ["", "LEFT"] {
+        let query = "SELECT count(*), count(q.id), sum(p.id * q.id) FROM p \(kind) JOIN q ON "
+        #expect(searches(session, query + condition), "\(kind) \(condition)")
+        #expect(
+          session.lines(query + condition) == session.lines(query + "(\(condition))::int = 1"), "\(kind) \(condition)")
+      }
+    }
+  }
+
   @Test(arguments: [("a", "b"), ("b", "a")])
   func raiseNoErrorThatTheConditionGuardsAgainst(_ guarded: String, _ other: String) throws {
     let session = try session(seed: 1)
