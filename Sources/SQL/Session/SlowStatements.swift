@@ -51,6 +51,8 @@ package final class SlowStatements: Sendable {
     var measuredTime: Int64?
     /// How many runs are still to be measured.
     fileprivate var attempts = 0
+    /// A plan was made for it, if only one too long to keep.
+    fileprivate var wasPlanned = false
 
     fileprivate func hasOldPlan(_ time: Int64) -> Bool {
       measuredTime.map { time - $0 > SlowStatements.planLife } ?? true
@@ -86,7 +88,11 @@ package final class SlowStatements: Sendable {
     }
   }
 
-  func hasPlan(_ key: Key) -> Bool { entries.withLock { $0[key]?.plan != nil } }
+  /// Whether a statement is to be planned once more, while its client waits, for a plan to show. Planning may be what made a very
+  /// long one slow.
+  func wantsPlan(_ key: Key, of text: String) -> Bool {
+    text.utf8.count <= Self.longestPlan && entries.withLock { $0[key]?.wasPlanned != true }
+  }
 
   /// Remembers a run that has taken so many microseconds.
   func add(
@@ -108,6 +114,7 @@ package final class SlowStatements: Sendable {
       entry.total += duration
       entry.greatest = max(entry.greatest, duration)
       if isMeasured { entry.measuredTime = time }
+      if plan != nil { entry.wasPlanned = true }
       if let plan, plan.utf8.count <= Self.longestPlan { entry.plan = plan }
       entry.attempts = entry.hasOldPlan(time) ? Self.attempts : 0
       entries[key] = entry
@@ -172,7 +179,7 @@ extension SQLSession {
     let key = SlowStatements.Key(prepared, role: user)
     let time = EvaluationContext.clock()
     var plan = measurement?.plan(time - statementStart)
-    if plan == nil, !failed, !slow.hasPlan(key) { plan = estimatedPlan(prepared) }
+    if plan == nil, !failed, slow.wantsPlan(key, of: prepared.text) { plan = estimatedPlan(prepared) }
     slow.add(
       key, prepared.text, program: setting("application_name") ?? "", time - statementStart, at: time, failed: failed,
       plan: plan, isMeasured: measurement != nil)

@@ -86,6 +86,16 @@ import Values
     #expect(session.lines(asked).dropFirst() == ["SELECT length(…|2"])
   }
 
+  @Test func aVeryLongStatementHasNoPlanBeforeItIsMeasured() throws {
+    let session = try TestSQL().session()
+    let text = "SELECT pg_sleep(0.15), length('\(String(repeating: "a", count: 70_000))')"
+    let plans = (0..<2).map { _ in
+      _ = session.lines(text)
+      return session.lines("SELECT plan IS NOT NULL \(Self.those)").last
+    }
+    #expect(plans == ["f", "t"])
+  }
+
   @Test func whatFailsLateIsCounted() throws {
     let test = try TestSQL()
     let session = test.session()
