@@ -211,3 +211,24 @@ SELECT max(total), max(code) FROM (SELECT code, sum(spent) OVER (ORDER BY id) to
 
 -- 58 the third highest
 SELECT sum(id) FROM (SELECT id, dense_rank() OVER (ORDER BY guest DESC) place FROM visit) t WHERE place = 3;
+
+-- 59 a CASE with an arm for each row, as object mappers update many
+DO $$ DECLARE total bigint; BEGIN
+  EXECUTE (SELECT format('SELECT sum(CASE %s END) FROM visit WHERE id <= 3000', string_agg(format('WHEN id = %s THEN %s', i, 2 * i), ' '))
+    FROM generate_series(1, 3000) i) INTO total;
+  ASSERT total = 9003000;
+END $$;
+
+-- 60 a list of pairs that no index has
+DO $$ DECLARE found bigint; BEGIN
+  EXECUTE (SELECT format('SELECT count(*) FROM visit WHERE (code, spent) IN (%s)', string_agg(format('(%L, %s)', code, spent), ', '))
+    FROM visit WHERE id <= 500) INTO found;
+  ASSERT found = 500;
+END $$;
+
+-- 61 pairs with nulls among those of a subquery
+SELECT count(*) FROM visit WHERE shop = 1 OR (guest, nullif(shop, 2)) IN (SELECT guest, shop FROM visit WHERE id <= 3000);
+
+-- 62 ranges that overlap
+SELECT count(*) FROM visit a JOIN visit b ON tsrange(a.made, a.made + '1 hour') && tsrange(b.made, b.made + '1 hour')
+WHERE a.id <= 2000 AND b.id <= 2000;
