@@ -80,6 +80,7 @@ final class SubqueryRows {
   }
 
   private func mayHave(_ row: Arguments, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
+    // Each has one, or there would be no set.
     let orders = types.compactMap { ValueOrder($0.id) }
     return try rows.contains { (kept) throws(SQLError) in
       try context.stop.check()

@@ -11,6 +11,7 @@ package struct RangeHull {
   package init?(_ range: TypedExpression) {
     guard !range.type.id.isOfDefinedRanges, let type = RangeType.of(range.type.id) else { return nil }
     func end(isLower: Bool) -> TypedExpression {
+      // The ends of all other built-in ranges lie as integers. NaN is the greatest numeric.
       let utmost: Value =
         type.subtype == .numeric
         ? (isLower ? .numericNegativeInfinity : .numericNaN) : Value(isLower ? Int64.min : Int64.max)
