@@ -45,7 +45,7 @@ struct Band {
 
   private typealias Ends = (lower: TypedExpression, upper: TypedExpression)
 
-  /// Of a test that only ranges pass which share a value or an end, with each other or with an element.
+  /// The ends of both operands, where the test can hold only if they overlap or touch. An element is both its ends.
   private static func meeting(_ test: TypedExpression, kept: SlotSet) -> (kept: Ends, other: Ends)? {
     guard case .call(let function, let operands) = test.node, operands.count == 2,
       operands.contains(where: { $0.type.id.category == .range }), ["&&", "@>", "<@", "-|-"].contains(function.symbol)

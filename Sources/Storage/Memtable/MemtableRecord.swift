@@ -138,6 +138,7 @@ struct MemtableRecord {
       if order != 0 { return Int(order) }
     } else if common > skip + 8 {
       // In a node that spans tables, a head ends before a row's number does: the last word decides, without a call.
+      // Both keys have more than eight bytes here, so an address and that word.
       let own = unsafe (address + RecordLayout.headSizeBytes + (common &- 8)).loadUnaligned(as: UInt64.self)
       let other = unsafe (target.key.baseAddress.unsafelyUnwrapped + (common &- 8)).loadUnaligned(as: UInt64.self)
       if own != other { return own.bigEndian < other.bigEndian ? -1 : 1 }
