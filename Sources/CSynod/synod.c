@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <pthread.h>
 #include <linux/futex.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/random.h>
@@ -161,6 +162,12 @@ int synod_fallocate(int fd, int64_t offset, int64_t count) {
 int synod_is_filled(int fd) {
   off_t end = lseek(fd, 0, SEEK_END), hole = lseek(fd, 0, SEEK_HOLE);
   return hole < 0 || hole >= end;
+}
+
+int synod_is_only_opener(int fd) {
+  // Only then is a lease for writing granted. Who opens the file meanwhile would end this process by SIGIO; SIGURG is ignored.
+  if (fcntl(fd, F_SETSIG, SIGURG) != 0 || fcntl(fd, F_SETLEASE, F_WRLCK) != 0) return 0;
+  return fcntl(fd, F_SETLEASE, F_UNLCK) == 0;
 }
 
 int synod_lock_exclusively(int fd) {

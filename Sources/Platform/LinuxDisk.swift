@@ -66,9 +66,7 @@ package struct LinuxDisk: Disk {
     guard unsafe Glibc.rename(old, new) == 0 else { throw DiskError(errno: errno, operation: "rename", path: old) }
   }
 
-  package func remove(_ path: String) throws(DiskError) {
-    guard unsafe Glibc.remove(path) == 0 else { throw DiskError(errno: errno, operation: "remove", path: path) }
-  }
+  package func remove(_ path: String) throws(DiskError) { try RemovedFiles.shared.remove(path) }
 
   package func link(_ existing: String, to new: String) throws(DiskError) {
     guard unsafe Glibc.link(existing, new) == 0 else { throw DiskError(errno: errno, operation: "link", path: new) }
@@ -137,7 +135,7 @@ final class LinuxFile: DiskFile {
 
   deinit { close() }
 
-  private var number: Int32 { descriptor.load(ordering: .relaxed) }
+  var number: Int32 { descriptor.load(ordering: .relaxed) }
 
   private func failure(_ operation: String) -> DiskError { DiskError(errno: errno, operation: operation, path: path) }
 
@@ -222,6 +220,8 @@ final class LinuxFile: DiskFile {
     let old = descriptor.exchange(-1, ordering: .relaxed)
     let other = companion.exchange(-1, ordering: .relaxed)
     if let locker, locker == getpid() {
+      // Who has closed a database may measure its disk, or unmount it.
+      if old >= 0 { RemovedFiles.shared.finish() }
       if other >= 0 { flock(other, LOCK_UN) }
       if old >= 0 { synod_unlock(old) }
     }

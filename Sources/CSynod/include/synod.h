@@ -39,6 +39,8 @@ int synod_write_out(int fd, int64_t offset, int64_t count);
 int synod_fallocate(int fd, int64_t offset, int64_t count);
 /// Whether the file has no hole and no extent that was allocated and never written; true where the file system cannot tell.
 int synod_is_filled(int fd);
+/// Whether nobody has the file open or mapped but through `fd`, in any process; false where that cannot be told.
+int synod_is_only_opener(int fd);
 /// An exclusive, non-blocking lock of the whole file that belongs to the open file description
 /// (F_OFD_SETLK); 0 or errno. EAGAIN when another holder has it.
 int synod_lock_exclusively(int fd);
