@@ -20,15 +20,18 @@ import Transactions
     loader.rollback()
   }
 
-  @Test func findsWhatOthersCommitMeanwhile() throws {
+  /// - Parameter first: how many keys are in when the other commits; after 64 a gap is known.
+  @Test(arguments: [IsolationLevel.readCommitted, .repeatableRead], [1, 200])
+  func findsWhatOthersCommitMeanwhile(_ isolation: IsolationLevel, first: Int) throws {
     let database = try TestDatabase()
-    let loader = try database.begin(.readCommitted)
-    for number in 0..<200 { #expect(try loader.insert(key(number), [2])) }
-    let other = try database.begin(.readCommitted)
-    #expect(try other.insert(key(300), [1]))
-    try other.commit()
-    let refused = try (200..<600).filter { number in try !loader.insert(key(number), [2]) }
-    #expect(refused == [300])
+    try database.write(["k100450": "goes", "k100500": "stays"])
+    let loader = try database.begin(isolation)
+    for number in 0..<first { #expect(try loader.insert(key(number), [2])) }
+    try database.write(["k100300": "new", "k100450": nil])
+    try database.engine.flush()
+    try database.write(["k100400": "new", "k100590": "new"])
+    let refused = try (first..<600).filter { number in try !loader.insert(key(number), [2]) }
+    #expect(refused == [300, 400, 500, 590])
     try loader.commit()
   }
 }

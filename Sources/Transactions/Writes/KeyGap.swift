@@ -7,24 +7,24 @@ internal import Synchronization
 //
 //   … 17 │ 18 19 20 21 …  inserted one by one  … │ 5000        everything from 18 up to 5000 is known not to be there
 //
-// That holds as long as nothing else is committed, which is one comparison. Where gaps turn out to be small, they are looked
-// for more and more rarely.
+// That holds for the snapshot, and so for each key that nobody has written since: one comparison where nothing else is committed,
+// and a few where only other tables are written. Where gaps turn out to be small, they are looked for more and more rarely.
 
-/// An interval of keys of which nothing is committed, as far as one transaction knows.
+/// An interval of keys of which a snapshot shows nothing, as far as one transaction knows.
 struct KeyGap {
   private var lower: [UInt8] = []
   /// Nil: to the end.
   private var upper: [UInt8]?
-  /// What was committed when it was looked for.
+  /// The snapshot in which it was looked for.
   private var version: Version?
   private var uses = 0
   private var missesInARow = 0
   private var missesNeeded = 64
 
-  /// Whether `key` lies in it, where nothing later than `newest` is committed.
+  /// Whether `key` lies in it, and it was looked for in that snapshot.
   @inline(__always)
-  mutating func covers(_ key: UnsafeRawBufferPointer, newest: Version) -> Bool {
-    guard version == newest, unsafe lower.withUnsafeBytes({ unsafe compareKeys($0, key) <= 0 }) else { return false }
+  mutating func covers(_ key: UnsafeRawBufferPointer, in snapshot: Version) -> Bool {
+    guard version == snapshot, unsafe lower.withUnsafeBytes({ unsafe compareKeys($0, key) <= 0 }) else { return false }
     if let upper, unsafe upper.withUnsafeBytes({ unsafe compareKeys(key, $0) >= 0 }) { return false }
     uses += 1
     return true
@@ -40,10 +40,10 @@ struct KeyGap {
   }
 
   /// Nothing lies between `key` and the next key that there is.
-  mutating func begin(_ key: UnsafeRawBufferPointer, _ next: [UInt8]?, newest: Version) {
+  mutating func begin(_ key: UnsafeRawBufferPointer, _ next: [UInt8]?, in snapshot: Version) {
     lower = unsafe Array(key)
     upper = next
-    version = newest
+    version = snapshot
     uses = 0
   }
 }
@@ -51,17 +51,21 @@ struct KeyGap {
 extension Transaction {
   /// Whether `key`, whose lock this transaction has and of which it says nothing itself, is committed.
   func isThere(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
-    // At serializable it is the snapshot that is asked.
-    guard let hold = unsafe hold, isolation == .serializable || isNewest(hold.version) else {
-      return unsafe try getNewest(key) != nil
-    }
-    if unsafe gap.covers(key, newest: hold.version) {
+    guard let hold = unsafe hold else { return unsafe try getNewest(key) != nil }
+    if unsafe gap.covers(key, in: hold.version), unsafe try isAnswered(key, by: hold.version) {
       if isolation == .serializable { unsafe noteRead(key, isThere: false) }
       return false
     }
     let isThere = unsafe try getNewest(key) != nil
     if gap.note(isThere: isThere) { unsafe try findGap(from: key, at: hold.version) }
     return isThere
+  }
+
+  /// Whether what `snapshot` shows of `key` is what counts: at serializable in any case.
+  @inline(__always)
+  private func isAnswered(_ key: UnsafeRawBufferPointer, by snapshot: Version) throws(TransactionError) -> Bool {
+    if isolation == .serializable || isNewest(snapshot) { return true }
+    return unsafe try newestVersion(of: key, after: snapshot) == nil
   }
 
   /// Whether nothing later is committed, or applied and about to be, but what this transaction has staged itself.
@@ -74,11 +78,11 @@ extension Transaction {
   }
 
   @inline(never)
-  private func findGap(from key: UnsafeRawBufferPointer, at newest: Version) throws(TransactionError) {
+  private func findGap(from key: UnsafeRawBufferPointer, at snapshot: Version) throws(TransactionError) {
     do throws(StorageError) {
-      let cursor = try manager.engine.makeCursor(KeyRange(lower: unsafe Array(key), upper: nil), at: newest)
+      let cursor = try manager.engine.makeCursor(KeyRange(lower: unsafe Array(key), upper: nil), at: snapshot)
       let next = try cursor.next() ? unsafe Array(cursor.key) : nil
-      unsafe gap.begin(key, next, newest: newest)
+      unsafe gap.begin(key, next, in: snapshot)
     } catch {
       // The gap is only a help: who needs the damaged rows will say so.
     }
