@@ -31,6 +31,7 @@ extension Transaction {
       guard usedMemory == nil || isKnownUniquelyReferenced(&usedMemory) else { return false }
       giveBackStarter()
       gap = KeyGap()
+      crowd = Crowd(manager)
       usedMemory = nil
       version = .zero
     }

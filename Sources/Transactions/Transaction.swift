@@ -53,6 +53,8 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   var part: LargeBatch?
   /// It has written a key or a value that cannot be staged.
   var staysInMemory = false
+  /// See Staging/Crowd.swift.
+  @safe @exclusivity(unchecked) var crowd: Crowd
   /// The memory of its writes, where a cursor stands in it; and what was staged last.
   var usedMemory: UsedMemory?
   var staleMemory: UsedMemory?
@@ -102,6 +104,7 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   init(manager: TransactionManager, id: UInt64, options: TransactionOptions) {
     self.manager = manager
     self.options = options
+    crowd = Crowd(manager)
     term = manager.currentTerm
     isolation = options.effectiveIsolation
     isReadOnly = options.onlyReads || manager.options.refusal != nil

@@ -30,7 +30,7 @@ struct StagedInterval {
 }
 
 extension Engine {
-  /// The longest that one part of a large transaction waits for a flush: it must stay open to being cancelled.
+  /// The longest that a MiB of a large transaction waits for a flush: it must stay open to being cancelled.
   private static let stagingPatienceNanoseconds: UInt64 = 50_000_000
 
   /// Whether the active memtable is flushed early, for what was staged in it. Not behind another: memtables that wait slow
@@ -38,7 +38,7 @@ extension Engine {
   @inline(__always)
   func isFullOfStaged(_ writer: borrowing Writer, groupSizeBytes: Int) -> Bool {
     // The parts of a transaction are large, and commits of a few rows are spared the search.
-    groupSizeBytes >= options.stagedMemtableSizeBytes / 16 && writer.waiting.isEmpty && hasMuchStaged(writer.active)
+    groupSizeBytes >= options.stagedMemtableSizeBytes / 128 && writer.waiting.isEmpty && hasMuchStaged(writer.active)
   }
 
   /// Nobody gains from staged records being in memory but merges, which rewrite the more, the smaller a flush is beside the
@@ -48,13 +48,17 @@ extension Engine {
       && UInt64(active.usedBytes) >= store.current.sizeBytes / 16
   }
 
+  /// Whether one more flush would slow down nobody's commits.
+  package var keepsUp: Bool { writer.withLock { $0.waiting.isEmpty && $0.flushFailure == nil } && writePressure() == 0 }
+
   /// Holds back who is about to stage more while the flush is behind, for a moment at most. Others' commits go on.
-  package func awaitRoomForStaged() {
+  package func awaitRoomForStaged(sizeBytes: Int) {
     defer { store.options.pace?.expectStagedPart() }
     let seen = progress.load()
     let isBehind = writer.withLock { !$0.waiting.isEmpty && $0.flushFailure == nil && hasMuchStaged($0.active) }
     guard options.background, isBehind else { return }
-    EventLoop.blocking { progress.wait(while: seen, timeoutNanoseconds: Self.stagingPatienceNanoseconds) }
+    let patience = Self.stagingPatienceNanoseconds * UInt64(min(max(1, sizeBytes), 1 << 20)) / (1 << 20)
+    EventLoop.blocking { progress.wait(while: seen, timeoutNanoseconds: patience) }
   }
 }
 

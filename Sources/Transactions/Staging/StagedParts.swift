@@ -1,17 +1,16 @@
 internal import Encoding
 internal import Storage
 
-// How what is in memory gets to the store: in parts of about a MiB, each a transaction of the log that is chosen and applied
-// before the next one is made.
+// How what is in memory gets to the store: in parts of about a MiB or less (Crowd.swift), each a transaction of the log that is
+// chosen and applied before the next one is made.
 
 /// Stages writes of one transaction.
 struct StagedParts {
-  private static let partSizeBytes = 1 << 20
-
   private let transaction: Transaction
   private let staged: StagedWrites
   private let mark: StagingMark
   private var batch = WriteBatchBuilder()
+  private var partSizeBytes: Int
   /// Of the last part; of what was there before, if there is none.
   private var newest: Version
 
@@ -20,6 +19,7 @@ struct StagedParts {
     self.staged = staged
     mark = staged.mark
     newest = staged.last.version
+    partSizeBytes = transaction.crowd.takePart(transaction.manager)
   }
 
   mutating func add(_ point: ReturnPoint) throws(TransactionError) {
@@ -94,7 +94,7 @@ struct StagedParts {
     guard let first = unsafe puts.first else { return }
     let (transaction, staged, kind) = (self.transaction, self.staged, WriteBatch.Kind.put.rawValue)
     let (space, known) = unsafe (StagedWrites.space(first.key), try firstStaged(among: puts, from: first.key))
-    batch.reserve(sizeBytes: Self.partSizeBytes)
+    batch.reserve(sizeBytes: partSizeBytes)
     var last: PackedPut?
     var run = unsafe StagedKeys.Run()
     while let next = unsafe puts.first, unsafe StagedWrites.space(next.key) == space {
@@ -144,7 +144,7 @@ struct StagedParts {
   ) throws(TransactionError) {
     try StagedParts.checkSize(key.count, value.count)
     let size = unsafe batch.stage(mark, key, StagedWrite.head(kind, strength: strength), value)
-    if size >= Self.partSizeBytes { try commit() }
+    if size >= partSizeBytes { try commit() }
   }
 
   /// A record has a mark before the key, and one byte before the value.
@@ -218,7 +218,7 @@ struct StagedParts {
         hasOld = try old.next()
       } else if kept == 0 {
         batch.delete(unsafe staged.prefix + Array(new.key))
-        if batch.estimatedSizeBytes >= Self.partSizeBytes { try commit() }
+        if batch.estimatedSizeBytes >= partSizeBytes { try commit() }
       } else if unsafe new.record.kind != StagedWrite.nothing {
         unsafe try put(new.key, StagedWrite.nothing, kept, UnsafeRawBufferPointer(start: nil, count: 0))
       }
@@ -234,6 +234,7 @@ struct StagedParts {
     newest = try transaction.manager.commit(part: batch, of: transaction)
     staged.noteOwn(newest)
     batch.removeAll()
+    partSizeBytes = transaction.crowd.takePart(transaction.manager)
   }
 }
 

@@ -12,11 +12,16 @@ extension Transaction {
   @inline(__always)
   package func makeRoom() throws(TransactionError) {
     let size = unsafe arena.sizeBytes &+ values.sizeBytes &+ writes.overheadSizeBytes
-    if size > staged?.nextSizeBytes ?? manager.options.stagingSizeBytes { try outgrow() }
+    if size > staged?.nextSizeBytes ?? crowd.nextLookSizeBytes { try outgrow(size) }
   }
 
   @inline(never)
-  private func outgrow() throws(TransactionError) { if mayStage() { try stage() } }
+  private func outgrow(_ sizeBytes: Int) throws(TransactionError) {
+    guard staged != nil || sizeBytes > manager.options.stagingSizeBytes || makesWay(sizeBytes: sizeBytes) else {
+      return
+    }
+    if mayStage() { try stage() }
+  }
 
   private func mayStage() -> Bool {
     guard pendingEntry == nil, state == .active, !staysInMemory else { return false }
@@ -254,7 +259,9 @@ extension Transaction {
   /// Measures first, so that what is refused takes no memory.
   private func requireRoom(toPrepare staged: StagedWrites) throws(TransactionError) {
     let longest = WriteBatch.maximumValueSizeBytes
-    let room = min(manager.options.transactionSizeBytes, max(0, ProcessMemory.limit - max(0, ProcessMemory.taken)))
+    // What was staged only to make way is taken back in any case.
+    let free = max(3 * manager.options.stagingSizeBytes, ProcessMemory.limit - max(0, ProcessMemory.taken))
+    let room = min(manager.options.transactionSizeBytes, free)
     var (rowSizeBytes, memorySizeBytes) = (0, 0)
     unsafe try forEachRecord(of: staged) { (key, record) throws(TransactionError) in
       let (isWritten, isLocked) = unsafe (record.kind != StagedWrite.nothing, record.strength > 0)

@@ -9,7 +9,7 @@ extension TransactionManager {
   /// Commits a part of what `transaction` has written, in its leadership; returns when the part can be read, durable or not: the
   /// commit, which is, comes behind it in the log.
   func commit(part: WriteBatchBuilder, of transaction: Transaction) throws(TransactionError) -> Version {
-    engine.awaitRoomForStaged()
+    engine.awaitRoomForStaged(sizeBytes: part.estimatedSizeBytes)
     let carrier = try carrier(of: part, session: transaction.session)
     carrier.term = transaction.term
     guard let version = try carrier.commit(durable: false) else { preconditionFailure("a part has writes") }

@@ -2,6 +2,7 @@ internal import Commits
 package import Encoding
 internal import Platform
 internal import Storage
+internal import Synchronization
 
 // Ending a transaction: see `TransactionManager+Commit.swift` for the order of a commit.
 
@@ -140,6 +141,7 @@ extension Transaction {
   }
 
   private func prepareRecord(of batch: LargeBatch, what: String) throws(TransactionError) {
+    manager.largeCommits.wrappingAdd(1, ordering: .relaxed)
     guard let excess = manager.log.prepare(batch) else { return }
     throw .tooLarge(what: what, sizeBytes: excess.sizeBytes, limitSizeBytes: excess.limitSizeBytes)
   }

@@ -1,0 +1,72 @@
+internal import Encoding
+internal import Platform
+internal import Storage
+internal import Synchronization
+
+// How a transaction that writes much makes way for small ones.
+//
+// Commits are written and applied one after the other, so whoever commits behind a batch waits for all of it: some 30 ms for
+// 100,000 rows. While a crowd of small commits goes on beside it, a transaction therefore
+//
+// 1. stages from a quarter of `stagingSizeBytes` on, while flushes keep up and the disk has room: its commit then costs a flush;
+// 2. stages in small parts. Only on a single node: among several, each part waits for a round trip.
+//
+// Without a crowd nobody would gain, and the transaction would lose.
+
+/// What one transaction knows of the small commits beside it.
+struct Crowd {
+  static let partSizeBytes = 1 << 20
+  static let smallPartSizeBytes = 128 << 10
+  /// So many small commits between two looks are a crowd.
+  private static let leastCommits = 4
+  /// So many parts without one end it.
+  private static let calmParts = 64
+
+  /// Beyond so much memory, a transaction that has not staged looks again.
+  private(set) var nextLookSizeBytes: Int
+  /// Of small commits, when it looked last; nil: it never has.
+  private var count: Int?
+  private var smallPartsLeft = 0
+
+  init(_ manager: TransactionManager) { nextLookSizeBytes = manager.options.stagingSizeBytes / 8 }
+
+  /// Whether there has been one since the last look. The transaction takes `sizeBytes`.
+  mutating func look(_ manager: TransactionManager, sizeBytes: Int) -> Bool {
+    let bound = manager.options.stagingSizeBytes
+    nextLookSizeBytes = min(bound, sizeBytes + bound / 8)
+    return takeCommits(manager) >= Self.leastCommits
+  }
+
+  /// The size of the next part.
+  mutating func takePart(_ manager: TransactionManager) -> Int {
+    _ = takeCommits(manager)
+    guard smallPartsLeft > 0, manager.gate == nil else { return Self.partSizeBytes }
+    smallPartsLeft -= 1
+    return Self.smallPartSizeBytes
+  }
+
+  /// How many there have been since this was asked last, give or take the large ones that are on their way.
+  private mutating func takeCommits(_ manager: TransactionManager) -> Int {
+    let visible = manager.visibleVersion.rawValue
+    let now = Int(truncatingIfNeeded: visible &- manager.largeCommits.load(ordering: .relaxed))
+    let new = max(0, now - (count ?? now))
+    count = max(now, count ?? now)
+    if new > 0 { smallPartsLeft = Self.calmParts }
+    return new
+  }
+}
+
+extension Transaction {
+  /// Whether it is to stage although its memory, `sizeBytes`, is within the bound.
+  func makesWay(sizeBytes: Int) -> Bool {
+    let (bound, engine) = (manager.options.stagingSizeBytes, manager.engine)
+    guard crowd.look(manager, sizeBytes: sizeBytes), pendingEntry == nil, state == .active else { return false }
+    // Of what is staged and then undone, the stricter levels know less exactly (docs/isolation.md).
+    guard isolation == .readCommitted || savepoints.isEmpty else { return false }
+    settle()
+    // Locks alone hold up no commit. An entry takes as long to apply as 64 bytes do.
+    guard unsafe writes.writeSizeBytes + 64 * writes.writeCount >= bound / 8 else { return false }
+    // On a full disk a DELETE is let pass, but not what is staged.
+    return engine.keepsUp && engine.spareSizeBytes / 8 >= UInt64(bound)
+  }
+}
