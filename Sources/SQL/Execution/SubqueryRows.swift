@@ -8,6 +8,8 @@ internal import Values
 final class SubqueryRows {
   /// Each takes a `work_mem` of its own. Rows with nulls in yet other places are compared with all.
   private static let mostThinnedSets = 4
+  /// What is noted of the places of nulls stays in memory. Beyond so much, a row that is not there is compared with all.
+  private static let mostPlacesSizeBytes = 1 << 20
 
   /// Columns, ascending.
   private typealias Places = [Int]
@@ -16,8 +18,9 @@ final class SubqueryRows {
   private unowned let state: ExecutionState
   private let rows: SpillingSet
   private var isEmpty = true
-  /// Of the rows that have nulls.
-  private var nullPlaces: Set<Places> = []
+  /// Of the rows that have nulls; nil: there were too many.
+  private var nullPlaces: Set<Places>? = []
+  private var placesSizeBytes = 0
   /// The rows, with nulls in some more places.
   private var thinned: [Places: SpillingSet] = [:]
   private let probe: ValueBuffer
@@ -31,9 +34,11 @@ final class SubqueryRows {
   func insert(_ row: ValueBuffer) throws(SQLError) {
     guard try rows.insert(row) else { return }
     isEmpty = false
-    let nulls = places(ofNullsIn: row.arguments)
-    if !nulls.isEmpty { nullPlaces.insert(nulls) }
     if !thinned.isEmpty { thinned = [:] }
+    let nulls = places(ofNullsIn: row.arguments)
+    guard !nulls.isEmpty, nullPlaces?.insert(nulls).inserted == true else { return }
+    placesSizeBytes += 64 + 8 * nulls.capacity
+    if placesSizeBytes > Self.mostPlacesSizeBytes { nullPlaces = nil }
   }
 
   /// Nil where that is not known.
@@ -45,6 +50,7 @@ final class SubqueryRows {
       return try mayHave(row, &context) ? nil : false
     }
     if try set.contains(filled(row, nullAt: [])) { return nulls.isEmpty ? true : nil }
+    guard let nullPlaces else { return try mayHave(row, &context) ? nil : false }
     for places in nullPlaces {
       try context.stop.check()
       if try set.contains(filled(row, nullAt: places)) { return nil }

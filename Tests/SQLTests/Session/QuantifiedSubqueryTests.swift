@@ -69,6 +69,18 @@ import Testing
     #expect(answers[0].count > 100 && answers[0] == answers[1])
   }
 
+  /// Row `i` has its number, and nulls where that has bits: more ways than are noted.
+  @Test func sparseRowsMayBeThere() {
+    let (bits, columns) = (0..<14, (0..<14).map { "CASE WHEN i & \(1 << $0) = 0 THEN 1 END" }.joined(separator: ", "))
+    let ones = bits.map { _ in "1" }.dropFirst().joined(separator: ", ")
+    let answers = session.lines(
+      """
+      SELECT coalesce(((x, y, \(ones)) IN (SELECT i, \(columns) FROM generate_series(0, 16383) i))::text, 'unknown')
+      FROM (VALUES (0, 1), (0, 2), (16383, 2), (16382, 2), (16382, 1), (16384, 1), (NULL, 2), (-1, NULL)) given (x, y)
+      """)
+    #expect(answers.suffix(8) == ["true", "false", "unknown", "false", "unknown", "false", "unknown", "false"])
+  }
+
   @Test(arguments: [
     "35 IN (SELECT n FROM item)", "35 NOT IN (SELECT n FROM item)", "5 < ANY (SELECT n FROM item)",
     "5 > ALL (SELECT n FROM item)", "5 <> ANY (SELECT n FROM item)", "(35, 1) IN (SELECT n, kind FROM item)",
