@@ -1,5 +1,6 @@
-"""What serving costs besides time: stalls while tables are written or indexes built, and memory."""
+"""What serving costs besides time: stalls while tables are written, indexes built or batches committed, and memory."""
 import os
+import re
 import statistics
 import threading
 import time
@@ -11,6 +12,19 @@ import cases
 RATE = 4000
 # The least that `synod serve --memory` takes, in MiB.
 LEAST_MEMORY = 256
+# What goes on beside small commits: the statements, with the share of --rows that they write.
+LOAD = ("INSERT INTO loaded SELECT i, md5(i::text) FROM generate_series(1, {rows}) i", "TRUNCATE loaded")
+CHANGE = "UPDATE changed SET n = n + 1 WHERE id <= {rows}"
+BATCHES = {
+    "inserts of a hundredth of --rows": (100, LOAD),
+    "inserts of a tenth": (10, LOAD),
+    "inserts of all": (1, LOAD),
+    "updates of a tenth": (10, (CHANGE,)),
+    "the same at serializable": (10, ("BEGIN ISOLATION LEVEL SERIALIZABLE", CHANGE, "COMMIT")),
+    "a thousandth, with 20 KB each": (1000, (
+        "INSERT INTO loaded SELECT i, i || (SELECT string_agg(md5(j::text), '') FROM generate_series(1, 625) j) "
+        "FROM generate_series(1, {rows}) i", "TRUNCATE loaded")),
+}
 
 
 def costs(options):
@@ -26,6 +40,11 @@ def costs(options):
     found.append(cases.Case(
         "costs", "Updates at a steady rate while indexes are built concurrently, served", "4 clients", 0, cases.SQL, beside_builds,
         "pgbench -M prepared -c 4 -R 500 changes the indexed column of --rows rows; ms is the time of CREATE INDEX CONCURRENTLY"))
+    for position, (label, (share, statements)) in enumerate(BATCHES.items()):
+        found.append(cases.Case(
+            "costs", "Updates at a steady rate beside batches, served", label, position, cases.SQL,
+            lambda world, system, share=share, statements=statements: beside_batches(world, system, share, statements),
+            "pgbench -M prepared -c 4 -R 500 changes rows of another table; ms is the time of a batch, one behind the other"))
     note = (
         "proportional set size of all its processes: freshly started, the most meanwhile, and 2 s after; PostgreSQL does not "
         "count what the kernel caches for it, and has 128 MB of buffers; SynodDB's cache may grow to 256 MB")
@@ -50,23 +69,38 @@ def stalls(world, system, size, longer):
     return figures
 
 
-def beside_builds(world, system) -> dict:
-    server, rows = world.server(system), world.options.rows
+def make_indexed(world, server) -> None:
     cases.prepared(server, "indexed", lambda server: cases.psql(
         server, "CREATE TABLE indexed (id int PRIMARY KEY, name text)",
-        f"INSERT INTO indexed SELECT i, md5(i::text) FROM generate_series(1, {rows}) i", "VACUUM ANALYZE indexed"))
+        f"INSERT INTO indexed SELECT i, md5(i::text) FROM generate_series(1, {world.options.rows}) i", "VACUUM ANALYZE indexed"))
+
+
+def beside_builds(world, system) -> dict:
+    return beside(
+        world, world.server(system), ["CREATE INDEX CONCURRENTLY indexed_name ON indexed (name)"], ["DROP INDEX CONCURRENTLY indexed_name"])
+
+
+def beside_batches(world, system, share: int, statements: tuple[str, ...]) -> dict:
+    server, rows = world.server(system), world.options.rows
+    cases.prepared(server, "batches", lambda server: cases.psql(
+        server, "CREATE TABLE loaded (id int PRIMARY KEY, name text)", "CREATE TABLE changed (id int PRIMARY KEY, name text, n int)",
+        f"INSERT INTO changed SELECT i, md5(i::text), 0 FROM generate_series(1, {rows // 10}) i", "VACUUM ANALYZE changed"))
+    return beside(world, server, [statement.format(rows=rows // share) for statement in statements], [])
+
+
+def beside(world, server, timed: list[str], after: list[str]) -> dict:
+    """The latencies of small updates while some statements run again and again, and the time of those by the client's clock."""
+    make_indexed(world, server)
     world.settle()
     script = os.path.join(world.work, "indexed.sql")
     with open(script, "w") as file:
-        file.write(f"\\set id random(1, {rows})\nUPDATE indexed SET name = md5(name) WHERE id = :id;\n")
+        file.write(f"\\set id random(1, {world.options.rows})\nUPDATE indexed SET name = md5(name) WHERE id = :id;\n")
     times = []
     with ThreadPoolExecutor() as pool:
         updates = pool.submit(cases.pgbench, world, server, ["-f", script, "-R", "500"], 4, what="indexed", longer=4)
         while not times or not updates.done():
-            start = time.monotonic()
-            cases.psql(server, "CREATE INDEX CONCURRENTLY indexed_name ON indexed (name)")
-            times.append((time.monotonic() - start) * 1000)
-            cases.psql(server, "DROP INDEX CONCURRENTLY indexed_name")
+            text = cases.psql(server, "\\timing on", *timed, "\\timing off", *after)
+            times.append(sum(float(taken) for taken in re.findall(r"^Time: ([\d.]+) ms", text, re.M)))
     return {"ms": statistics.median(times), **{name: updates.result()[name] for name in ("p50", "p95", "p99", "p999")}}
 
 

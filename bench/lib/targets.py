@@ -175,12 +175,13 @@ def section(floors, results, number):
 
 
 def behind(results):
-    """The report's table of all cases in which a peer does more in a second, with or without a target."""
+    """The report's table of all cases in which a peer does more in a second, or keeps a given rate with a lower p99."""
     rows = []
     for result in results:
         rates = {system: figures["per_second"][0] for system, figures in result["summary"].items() if "per_second" in figures}
-        # Where the rate is given, both keep it.
-        if "synod" not in rates or result["table"] == STALLS:
+        if "at a steady rate" in result["table"]:
+            rates = {system: 1 / figures["p99"][0] for system, figures in result["summary"].items()}
+        if "synod" not in rates:
             continue
         rows += [
             f"| {result['table']}, {result['label']} | {PEERS[system]} | {rates['synod'] / rate:.2f} |"
