@@ -33,6 +33,8 @@ package final class RemovedFiles: Sendable {
   /// Held while a file is cut or closed. Who adds one does not wait for that.
   private let cutting = Mutex(())
   private let usesThread: Bool
+  /// A forked child has no such thread, and may have the locks as that held them.
+  private let process = getpid()
 
   /// - Parameter usesThread: false: files are cut only by `step`.
   package init(usesThread: Bool = true) { self.usesThread = usesThread }
@@ -42,7 +44,7 @@ package final class RemovedFiles: Sendable {
 
   /// Removes a file or an empty directory.
   package func remove(_ path: String) throws(DiskError) {
-    let file = Self.openIfLarge(path)
+    let file = process == getpid() ? Self.openIfLarge(path) : nil
     guard unsafe Glibc.remove(path) == 0 else { throw DiskError(errno: errno, operation: "remove", path: path) }
     if let file { add(file) }
   }
@@ -106,6 +108,7 @@ package final class RemovedFiles: Sendable {
 
   /// Gives back all at once.
   package func finish() {
+    guard process == getpid() else { return }
     cutting.withLock { _ in
       let files = state.withLock { state in
         defer { state.files = [] }

@@ -63,8 +63,8 @@ package final class TransactionManager: Sendable {
   let known: Mutex<KnownTimes> = Mutex(KnownTimes())
   /// What was visible when this node began to take commits: marks of staged writes up to it are nobody's.
   let stagingFloor = Atomic<UInt64>(0)
-  /// How many parts and large batches were made here: see Staging/Crowd.swift.
-  let largeCommits = Atomic<UInt64>(0)
+  /// Counts the commits that belong to no crowd: see Staging/Crowd.swift.
+  let outsideCrowd = Atomic<UInt64>(0)
   /// See TransactionManager+Prepared.swift.
   let prepared: Mutex<PreparedList> = Mutex(PreparedList())
 

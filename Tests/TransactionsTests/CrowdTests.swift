@@ -59,6 +59,17 @@ import Transactions
     locker.rollback()
   }
 
+  /// Followers of changes would be told of it as of a large one.
+  @Test func manyShortRowsStayInMemory() throws {
+    let loader = try database.begin(.readCommitted)
+    for row in 0..<60_000 {
+      try StagingTests.load(loader, ["k\(row)"], "v")
+      if row % 1000 == 0 { try commitSmall(row) }
+    }
+    #expect(try !hasStaged)
+    loader.rollback()
+  }
+
   @Test func aFlushThatIsBehindGetsNoMoreWork() throws {
     let first = try database.begin(.readCommitted)
     try load(first, 0..<3000, beside: commitSmall)

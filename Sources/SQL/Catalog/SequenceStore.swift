@@ -164,6 +164,7 @@ package final class SequenceStore: Sendable {
       let last = first &+ (count - 1) &* rule.increment
       let progress = try sqlErrors { () throws(TransactionError) in
         try transaction.put(key, SequenceStore.encode(last, isCalled: true))
+        manager.expectCommitOutsideCrowd()
         return try transaction.beginCommit(isInline: false)
       }
       isOpen = false

@@ -8,7 +8,7 @@ internal import Synchronization
 // Commits are written and applied one after the other, so whoever commits behind a batch waits for all of it: some 30 ms for
 // 100,000 rows. While a crowd of small commits goes on beside it, a transaction therefore
 //
-// 1. stages from a quarter of `stagingSizeBytes` on, while flushes keep up and the disk has room: its commit then costs a flush;
+// 1. stages once it has written an eighth of `stagingSizeBytes`, while flushes keep up and the disk has room: its commit then costs a flush;
 // 2. stages in small parts. Only on a single node: among several, each part waits for a round trip.
 //
 // Without a crowd nobody would gain, and the transaction would lose.
@@ -18,7 +18,7 @@ struct Crowd {
   static let partSizeBytes = 1 << 20
   static let smallPartSizeBytes = 128 << 10
   /// So many small commits between two looks are a crowd.
-  private static let leastCommits = 4
+  private static let leastCommits = 3
   /// So many parts without one end it.
   private static let calmParts = 64
 
@@ -33,7 +33,7 @@ struct Crowd {
   /// Whether there has been one since the last look. The transaction takes `sizeBytes`.
   mutating func look(_ manager: TransactionManager, sizeBytes: Int) -> Bool {
     let bound = manager.options.stagingSizeBytes
-    nextLookSizeBytes = min(bound, sizeBytes + bound / 8)
+    nextLookSizeBytes = min(bound, sizeBytes + bound / 16)
     return takeCommits(manager) >= Self.leastCommits
   }
 
@@ -45,15 +45,20 @@ struct Crowd {
     return Self.smallPartSizeBytes
   }
 
-  /// How many there have been since this was asked last, give or take the large ones that are on their way.
+  /// How many there have been since this was asked last, give or take the others that are on their way.
   private mutating func takeCommits(_ manager: TransactionManager) -> Int {
     let visible = manager.visibleVersion.rawValue
-    let now = Int(truncatingIfNeeded: visible &- manager.largeCommits.load(ordering: .relaxed))
+    let now = Int(truncatingIfNeeded: visible &- manager.outsideCrowd.load(ordering: .relaxed))
     let new = max(0, now - (count ?? now))
     count = max(now, count ?? now)
     if new > 0 { smallPartsLeft = Self.calmParts }
     return new
   }
+}
+
+extension TransactionManager {
+  /// One of the next commits belongs to no crowd: it is large, or a load brings it about and does not wait for it.
+  package func expectCommitOutsideCrowd() { outsideCrowd.wrappingAdd(1, ordering: .relaxed) }
 }
 
 extension Transaction {
@@ -64,8 +69,8 @@ extension Transaction {
     // Of what is staged and then undone, the stricter levels know less exactly (docs/isolation.md).
     guard isolation == .readCommitted || savepoints.isEmpty else { return false }
     settle()
-    // Locks alone hold up no commit. An entry takes as long to apply as 64 bytes do.
-    guard unsafe writes.writeSizeBytes + 64 * writes.writeCount >= bound / 8 else { return false }
+    // Locks alone hold up no commit. And what is staged, followers of changes are told as large: a batch of this size is, too.
+    guard unsafe writes.writeSizeBytes >= bound / 8 else { return false }
     // On a full disk a DELETE is let pass, but not what is staged.
     return engine.keepsUp && engine.spareSizeBytes / 8 >= UInt64(bound)
   }

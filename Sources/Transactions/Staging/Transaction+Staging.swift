@@ -259,21 +259,21 @@ extension Transaction {
   /// Measures first, so that what is refused takes no memory.
   private func requireRoom(toPrepare staged: StagedWrites) throws(TransactionError) {
     let longest = WriteBatch.maximumValueSizeBytes
-    // What was staged only to make way is taken back in any case.
-    let free = max(3 * manager.options.stagingSizeBytes, ProcessMemory.limit - max(0, ProcessMemory.taken))
-    let room = min(manager.options.transactionSizeBytes, free)
-    var (rowSizeBytes, memorySizeBytes) = (0, 0)
+    let room = min(manager.options.transactionSizeBytes, max(0, ProcessMemory.limit - max(0, ProcessMemory.taken)))
+    var (rowSizeBytes, memorySizeBytes, unstagedSizeBytes) = (0, 0, 0)
     unsafe try forEachRecord(of: staged) { (key, record) throws(TransactionError) in
       let (isWritten, isLocked) = unsafe (record.kind != StagedWrite.nothing, record.strength > 0)
       let size = unsafe (isWritten ? key.count + record.value.count + 2 : 0) + (isLocked ? key.count + 2 : 0)
       rowSizeBytes += size
+      unstagedSizeBytes += unsafe key.count + record.value.count + MemoryLayout<WriteEntry>.stride
       // The row is copied on its way to the log; an entry and a lock's node take about a hundred bytes each.
       memorySizeBytes += 3 * size + (isLocked ? 200 : 100)
       guard rowSizeBytes <= longest else {
         throw .tooLarge(what: "a part of the prepared transaction", sizeBytes: rowSizeBytes, limitSizeBytes: longest)
       }
     }
-    guard memorySizeBytes <= room else {
+    // What was staged only to make way (Crowd.swift) would have been in memory.
+    guard memorySizeBytes <= room || unstagedSizeBytes <= manager.options.stagingSizeBytes else {
       throw .tooLarge(
         what: "PREPARE's need of free memory (--memory)", sizeBytes: memorySizeBytes, limitSizeBytes: room)
     }

@@ -2,7 +2,6 @@ internal import Commits
 package import Encoding
 internal import Platform
 internal import Storage
-internal import Synchronization
 
 // Ending a transaction: see `TransactionManager+Commit.swift` for the order of a commit.
 
@@ -141,7 +140,7 @@ extension Transaction {
   }
 
   private func prepareRecord(of batch: LargeBatch, what: String) throws(TransactionError) {
-    manager.largeCommits.wrappingAdd(1, ordering: .relaxed)
+    manager.expectCommitOutsideCrowd()
     guard let excess = manager.log.prepare(batch) else { return }
     throw .tooLarge(what: what, sizeBytes: excess.sizeBytes, limitSizeBytes: excess.limitSizeBytes)
   }

@@ -1,5 +1,7 @@
+import Encoding
 import Glibc
 import SQL
+import Storage
 import Testing
 import Transactions
 
@@ -39,6 +41,21 @@ import Transactions
       ("DELETE FROM t WHERE id < 200", "200"), ("ROLLBACK TO s", "100"),
     ]
     for (step, least) in steps { #expect(session.lines("\(step); SELECT min(id) FROM t").last == least) }
+  }
+
+  /// Its reservations of numbers are commits, but nobody's who would wait for it.
+  @Test func aLoadIsNotItsOwnCrowd() throws {
+    var options = TransactionManagerOptions()
+    options.stagingSizeBytes = 16 << 20
+    let test = try TestSQL(transactions: options)
+    let answer = test.session().lines(
+      """
+      CREATE TABLE t (id serial PRIMARY KEY, a serial, b serial, note text); BEGIN;
+      INSERT INTO t (note) SELECT repeat('v', 100) FROM generate_series(1, 30000); SELECT count(*) FROM t
+      """)
+    #expect(answer.last == "30000")
+    let staged = try test.engine.makeCursor(KeyRange(prefix: [StagedWrite.space]), at: test.engine.visibleVersion)
+    #expect(try !staged.next())
   }
 
   @Test func largeObjectsOutgrowMemory() throws {
