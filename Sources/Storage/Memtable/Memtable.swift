@@ -138,10 +138,8 @@ package final class Memtable: @unchecked Sendable {
   package func insert(
     _ key: UnsafeRawBufferPointer, _ version: Version, _ kind: EntryKind, _ value: UnsafeRawBufferPointer
   ) {
-    let space = unsafe arena.base.atomic64(TreeLayout.space(of: key))
-    if unsafe version.rawValue > space.pointee.load(ordering: .relaxed) {
-      unsafe space.pointee.store(version.rawValue, ordering: .releasing)
-    }
+    unsafe raise(TreeLayout.space(of: key), to: version)
+    unsafe raise(TreeLayout.subspace(of: key), to: version)
     let target = unsafe SeekTarget(key)
     let (leaf, index) = unsafe place(of: target)
     unsafe nextIndex = index &+ 1
@@ -167,13 +165,19 @@ package final class Memtable: @unchecked Sendable {
     note(version)
   }
 
+  @inline(__always)
+  private func raise(_ offset: Int, to version: Version) {
+    let word = unsafe arena.base.atomic64(offset)
+    if unsafe version.rawValue > word.pointee.load(ordering: .relaxed) {
+      unsafe word.pointee.store(version.rawValue, ordering: .releasing)
+    }
+  }
+
   private func note(_ version: Version) {
     if unsafe version < tree.oldestVersion {
       unsafe arena.base.atomic64(TreeLayout.oldestVersion).pointee.store(version.rawValue, ordering: .releasing)
     }
-    if unsafe version > tree.newestVersion {
-      unsafe arena.base.atomic64(TreeLayout.newestVersion).pointee.store(version.rawValue, ordering: .releasing)
-    }
+    raise(TreeLayout.newestVersion, to: version)
   }
 
   /// The leaf where `target` belongs, and how many of its keys come before it.

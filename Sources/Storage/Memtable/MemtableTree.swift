@@ -17,10 +17,18 @@ enum TreeLayout {
   /// For keys that begin alike in the last four bits of their first byte, the version of the newest entry, or 0: 8 bytes each.
   /// Every statement asks whether the catalog has changed, which it has not while rows are written.
   private static let spaces = 128
-  static let end = spaces + 16 * 8
+  /// The same for keys that are alike in the last six bits of their fifth byte. There the number of a table or an index ends: who
+  /// reads or loads one while only others are written has no search to do.
+  private static let subspaces = spaces + 16 * 8
+  static let end = subspaces + 64 * 8
 
   @inline(__always)
   static func space(of key: UnsafeRawBufferPointer) -> Int { spaces + Int((unsafe key.first ?? 0) & 15) * 8 }
+
+  @inline(__always)
+  static func subspace(of key: UnsafeRawBufferPointer) -> Int {
+    subspaces + Int((key.count > 4 ? unsafe key[4] : 0) & 63) * 8
+  }
 }
 
 /// A view of a memtable's tree for readers; trivial, so that it can be kept in plain memory. Whoever uses it keeps the
@@ -109,9 +117,9 @@ struct MemtableTree {
   /// The newest entry of `key` that is not newer than `snapshot`. One at or below `floor` may be missed.
   @inline(__always)
   func get(_ key: UnsafeRawBufferPointer, _ snapshot: Version, after floor: Version = .zero) -> MemtableRecord? {
-    guard unsafe base.atomic64(TreeLayout.space(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue else {
-      return nil
-    }
+    guard unsafe base.atomic64(TreeLayout.space(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue,
+      unsafe base.atomic64(TreeLayout.subspace(of: key)).pointee.load(ordering: .acquiring) > floor.rawValue
+    else { return nil }
     return unsafe newest(of: key, at: candidate(for: SeekTarget(key)), snapshot)
   }
 
