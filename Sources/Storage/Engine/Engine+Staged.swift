@@ -48,8 +48,14 @@ extension Engine {
       && UInt64(active.usedBytes) >= store.current.sizeBytes / 16
   }
 
-  /// Whether one more flush would slow down nobody's commits.
-  package var keepsUp: Bool { writer.withLock { $0.waiting.isEmpty && $0.flushFailure == nil } && writePressure() == 0 }
+  /// Whether one more flush would slow down nobody's commits. Gives one that is under way a moment to end.
+  package func awaitRoomForFlush() -> Bool {
+    let seen = progress.load()
+    if options.background, writer.withLock({ !$0.waiting.isEmpty && $0.flushFailure == nil }) {
+      EventLoop.blocking { progress.wait(while: seen, timeoutNanoseconds: Self.stagingPatienceNanoseconds) }
+    }
+    return writer.withLock { $0.waiting.isEmpty && $0.flushFailure == nil } && writePressure() == 0
+  }
 
   /// Holds back who is about to stage more while the flush is behind, for a moment at most. Others' commits go on.
   package func awaitRoomForStaged(sizeBytes: Int) {

@@ -72,6 +72,6 @@ extension Transaction {
     // Locks alone hold up no commit. And what is staged, followers of changes are told as large: a batch of this size is, too.
     guard unsafe writes.writeSizeBytes >= bound / 8 else { return false }
     // On a full disk a DELETE is let pass, but not what is staged.
-    return engine.keepsUp && engine.spareSizeBytes / 8 >= UInt64(bound)
+    return engine.spareSizeBytes / 8 >= UInt64(bound) && engine.awaitRoomForFlush()
   }
 }
