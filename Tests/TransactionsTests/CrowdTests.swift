@@ -48,6 +48,76 @@ import Transactions
     loader.rollback()
   }
 
+  /// Staged, they would leave intervals behind that cover what was read, or keep the snapshot from moving.
+  @Test(arguments: [IsolationLevel.repeatableRead, .serializable])
+  func insertsBehindALaterSavepointAreUndoneExactly(_ isolation: IsolationLevel) throws {
+    let (loader, other) = (try database.begin(isolation), try database.begin(isolation))
+    try load(loader, 0..<2000, beside: commitSmall)
+    let (staged, savepoint) = (try StagingTests.stagedCount(database), loader.savepoint())
+    try #require(staged > 0)
+    // More keys than the certifier tells apart; fewer than repeatable read remembers.
+    let (count, size) = isolation == .serializable ? (20_000, 0) : (500, 3000)
+    for row in 100_000..<100_000 + count {
+      #expect(try loader.insert(Array("u\(row)".utf8), [UInt8](repeating: 1, count: size)))
+      try loader.makeRoom()
+    }
+    #expect(try StagingTests.stagedCount(database) == staged)
+    loader.rollback(to: savepoint)
+    if isolation == .serializable {
+      _ = (try loader.get("watched"), try other.get("u110000"))
+      try other.put("watched", "changed")
+    } else {
+      try database.write(["late": "theirs"])
+      try loader.put("late", "own")
+    }
+    try other.commit()
+    try loader.commit()
+    database.expectEmpty()
+  }
+
+  @Test func aSavepointKeepsNoMoreInMemoryThanTheBound() throws {
+    let loader = try database.begin(.serializable)
+    try load(loader, 0..<2000, beside: commitSmall)
+    _ = loader.savepoint()
+    try load(loader, 2000..<10_000)
+    #expect(try StagingTests.stagedCount(database) > 5000)
+    loader.rollback()
+  }
+
+  /// Alone it would have had all in memory, where there is room for the longest key.
+  @Test(arguments: IsolationLevel.allCases, [(0, false), (0, true), (10_000, false), (10_000, true)])
+  func whatCannotBeStagedTakesAllBack(_ isolation: IsolationLevel, _ end: (more: Int, isPrepared: Bool)) throws {
+    let longest = String(repeating: "l", count: WriteBatch.maximumKeySizeBytes)
+    try database.write(["k100003": "old", "k100020": "old"])
+    let loader = try database.begin(isolation)
+    try loader.delete("k100003")
+    try loader.deleteRange("k100020", "k100022")
+    try load(loader, 4..<2000, beside: commitSmall)
+    try #require(try hasStaged)
+    try loader.put(longest, "long")
+    try loader.put("k100004", "newer")
+    try loader.delete("k100005")
+    try loader.deleteRange("k100006", "k100009")
+    try loader.put("k100007", "again")
+    try load(loader, 2000..<2000 + end.more)
+    if end.isPrepared {
+      let description = PreparedTransaction(identifier: "p", time: 0, number: 1, owner: "")
+      try #require(try database.manager.prepare(loader, as: description))
+      if case .found(let ending) = try database.manager.openPrepared("p", session: 0) { _ = try ending.commit() }
+    } else {
+      try loader.commit()
+    }
+    let reader = try database.begin()
+    #expect(try reader.get(longest) == "long")
+    #expect(try reader.scan("k", "k100009") == "k100004=newer k100007=again")
+    #expect(try (9..<2000 + end.more).allSatisfy { try reader.get("k\(100_000 + $0)") == Self.value })
+    // The locks are given back. Behind this commit, so is what was staged.
+    try reader.put("k100010", "free")
+    try reader.commit()
+    #expect(try !hasStaged)
+    database.expectEmpty()
+  }
+
   @Test func locksAloneStayInMemory() throws {
     let locker = try database.begin(.readCommitted)
     for row in 0..<4000 {

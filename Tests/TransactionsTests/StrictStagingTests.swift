@@ -92,6 +92,18 @@ import Transactions
     #expect(try commits(Self.name(1001)) == (limit > 2000))
   }
 
+  @Test func keysThatAreWrittenAgainCountOnce() throws {
+    for (read, isWritten) in [(Self.name(1000), true), (Self.name(1001), false), (Self.name(2500), false)] {
+      let commits = try Self.commitsBeside(read, limit: 2000) { loader in
+        try StagingTests.load(loader, (0..<1000).map { Self.name($0 * 2) }, "kept")
+        let savepoint = loader.savepoint()
+        for _ in 0..<6 { try StagingTests.load(loader, (0..<1500).map { Self.name($0 * 2) }, "undone") }
+        loader.rollback(to: savepoint)
+      }
+      #expect(commits != isWritten, "\(read)")
+    }
+  }
+
   @Test func keysThatWereUndoneCloseNone() throws {
     for (read, isWritten) in [(Self.name(7), true), (Self.name(1500), false)] {
       let commits = try Self.commitsBeside(read, limit: 16 << 10) { loader in

@@ -53,6 +53,40 @@ import Transactions
     }
   }
 
+  /// The same where a transaction stages to make way, and then writes or locks a key for which it has to take all back.
+  @Test(arguments: [UInt64(21), 22, 23, 24, 25, 26], IsolationLevel.allCases)
+  func writesThatAreTakenBackMatchTheModel(seed: UInt64, isolation: IsolationLevel) throws {
+    var random = SeededRandomness(seed: seed)
+    var options = TransactionManagerOptions()
+    (options.stagingSizeBytes, options.claimThreshold) = (4 << 20, seed % 2 == 0 ? 3 : 1024)
+    let database = try TestDatabase(memtableSizeBytes: 64 << 20, options: options)
+    var model = Model()
+    let transaction = try database.begin(isolation)
+    for row in 0..<700 {
+      let (key, value) = (Self.key(&random, 600), [UInt8](repeating: UInt8(row & 255), count: 2000))
+      try transaction.put(key, value)
+      model.state[key] = value
+      try transaction.makeRoom()
+      if row % 50 == 0 { try database.write(["small": "1"]) }
+    }
+    try #require(try StagingTests.stagedCount(database) > 0)
+    let longest = [UInt8](repeating: 2, count: WriteBatch.maximumKeySizeBytes)
+    for step in 0..<120 {
+      if step == 60 && seed % 3 == 0 { _ = try transaction.lock(longest, .update) }
+      if step == 60 && seed % 3 != 0 {
+        try transaction.put(longest, [1])
+        model.state[longest] = [1]
+      }
+      try Self.step(&random, 600, transaction, &model, value: [UInt8(step)], within: KeyRange(lower: [], upper: [4]))
+      try transaction.makeRoom()
+    }
+    try transaction.commit()
+    let reader = try database.begin()
+    try Self.compare(reader, model, KeyRange(lower: [], upper: [4]), reverse: false, seeks: 0, &random, 600)
+    reader.rollback()
+    database.expectEmpty()
+  }
+
   private static func match(
     _ seed: UInt64, _ spread: Int, _ steps: Int, _ options: TransactionManagerOptions,
     isolation: IsolationLevel = .repeatableRead
@@ -89,7 +123,8 @@ import Transactions
   }
 
   static func step(
-    _ random: inout SeededRandomness, _ spread: Int, _ transaction: Transaction, _ model: inout Model, value: [UInt8]
+    _ random: inout SeededRandomness, _ spread: Int, _ transaction: Transaction, _ model: inout Model, value: [UInt8],
+    within all: KeyRange = .all
   ) throws {
     switch random.below(21) {
     case 20:
@@ -138,7 +173,7 @@ import Transactions
       let key = key(&random, spread)
       try #require(try transaction.get(key) == model.state[key])
     default:
-      var range = KeyRange(lower: random.oneIn(4) ? [] : key(&random, spread))
+      var range = KeyRange(lower: random.oneIn(4) ? [] : key(&random, spread), upper: all.upper)
       if !random.oneIn(4) { range.upper = key(&random, spread) }
       try compare(transaction, model, range, reverse: random.oneIn(2), seeks: random.below(4), &random, spread)
     }

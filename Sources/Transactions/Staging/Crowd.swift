@@ -11,7 +11,8 @@ internal import Synchronization
 // 1. stages once it has written an eighth of `stagingSizeBytes`, while flushes keep up and the disk has room: its commit then costs a flush;
 // 2. stages in small parts. Only on a single node: among several, each part waits for a round trip.
 //
-// Without a crowd nobody would gain, and the transaction would lose.
+// Without a crowd nobody would gain, and the transaction would lose. With one it must not fail where it would have committed alone:
+// until it is large, what staging cannot do, or does less exactly, stays in memory.
 
 /// What one transaction knows of the small commits beside it.
 struct Crowd {
@@ -62,12 +63,14 @@ extension TransactionManager {
 }
 
 extension Transaction {
-  /// Whether it is to stage although its memory, `sizeBytes`, is within the bound.
+  /// Whether it is to stage although all would still fit its memory, of which it takes `sizeBytes`.
   func makesWay(sizeBytes: Int) -> Bool {
     let (bound, engine) = (manager.options.stagingSizeBytes, manager.engine)
-    guard crowd.look(manager, sizeBytes: sizeBytes), pendingEntry == nil, state == .active else { return false }
+    let isCrowded = staged != nil || crowd.look(manager, sizeBytes: sizeBytes)
+    guard isCrowded, pendingEntry == nil, state == .active else { return false }
     // Of what is staged and then undone, the stricter levels know less exactly (docs/isolation.md).
     guard isolation == .readCommitted || savepoints.isEmpty else { return false }
+    if staged != nil { return true }
     settle()
     // Locks alone hold up no commit. And what is staged, followers of changes are told as large: a batch of this size is, too.
     guard unsafe writes.writeSizeBytes >= bound / 8 else { return false }

@@ -3,7 +3,7 @@ internal import Encoding
 // What a serializable transaction has staged, for the certifier: noted on the way, so that the commit need not read it again.
 //
 // 1. Up to the footprint's limit the keys are known, each with its step. The certifier takes a key for one that was locked and
-//    written (Certifier.swift, 4), so those of a step that is undone are forgotten.
+//    written (Certifier.swift, 4), so those of a step that is undone are forgotten. A key that is written again counts once.
 // 2. Beyond the limit they go to the footprint as intervals, which may cover more than was written, and so stay.
 
 /// The keys that one serializable transaction has staged.
@@ -30,6 +30,8 @@ struct StagedKeys {
 
   /// In the order of the steps; nil: there were too many.
   private var known: [(key: [UInt8], isDeletion: Bool, step: UInt64)]? = []
+  /// How many were left when repeats were last dropped.
+  private var distinctCount = 0
 
   /// `key` is staged by the step that ends with the operation `step`. It stays valid until `run` is ended.
   @inline(__always)
@@ -38,7 +40,18 @@ struct StagedKeys {
   ) {
     guard let count = known?.count else { return unsafe run.add(key, to: &footprint) }
     unsafe known?.append((Array(key), kind == WriteBatch.Kind.delete.rawValue, step))
-    guard unsafe count >= footprint.limit, let all = known.take() else { return }
+    if unsafe count - distinctCount >= footprint.limit { unsafe dropRepeats(&footprint) }
+  }
+
+  /// Of steps that do the same to a key one after the other the first says all: it is undone last.
+  @inline(never)
+  private mutating func dropRepeats(_ footprint: inout Footprint) {
+    guard var all = known.take() else { return }
+    var last = [[UInt8]: Bool](minimumCapacity: all.count)
+    all = all.filter { last.updateValue($0.isDeletion, forKey: $0.key) != $0.isDeletion }
+    distinctCount = all.count
+    // Keys that are put and deleted in turn take memory for each turn.
+    guard unsafe last.count > footprint.limit || all.count / 4 > footprint.limit else { return known = all }
     for write in all { unsafe withBytes(write.key) { unsafe footprint.addWritten(from: $0, through: $0) } }
   }
 

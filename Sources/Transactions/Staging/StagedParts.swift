@@ -151,12 +151,12 @@ struct StagedParts {
   static func checkSize(_ keyCount: Int, _ valueCount: Int) throws(TransactionError) {
     guard keyCount <= StagedWrites.longestKeySizeBytes else {
       throw .tooLarge(
-        what: "a key in a transaction that is larger than its memory", sizeBytes: keyCount,
+        what: "in a large transaction, a key", sizeBytes: keyCount,
         limitSizeBytes: StagedWrites.longestKeySizeBytes)
     }
     guard valueCount < WriteBatch.maximumValueSizeBytes else {
       throw .tooLarge(
-        what: "a value in a transaction that is larger than its memory", sizeBytes: valueCount,
+        what: "in a large transaction, a value", sizeBytes: valueCount,
         limitSizeBytes: WriteBatch.maximumValueSizeBytes - 1)
     }
   }

@@ -29,8 +29,8 @@ internal import Storage
 //    are known.
 // 5. Parts are at read committed, whatever their transaction's level: they conflict with nobody. What the certifier has to know
 //    of them is kept apart (StagedKeys.swift).
-// 6. Who writes a key that has no room for the mark has all in memory until it commits. What is prepared is one row, and is taken
-//    back into memory for that.
+// 6. Who writes a key that has no room for the mark before it is large stages nothing from then on, and takes back into memory at
+//    its commit what it has staged to make way (Crowd.swift). What is prepared is one row, and is taken back as well.
 // 7. Sorted puts that need no lock, as those of a new index, pass the write set by: each piece is one operation, and a step.
 
 /// What one transaction has staged. Its own, but for what others ask under its claim's latch: `lockStrength`, `hasLocks`.
@@ -67,6 +67,8 @@ final class StagedWrites: @unchecked Sendable {
   var keys = StagedKeys()
   /// Beyond so much memory it is staged again.
   var nextSizeBytes = 0
+  /// The memory that was given back, up to `stagingSizeBytes`: from there on the transaction is large.
+  var earlySizeBytes = 0
   /// The versions in `(after, through]` are this transaction's parts, and nobody else's.
   private var alone = (after: Version.zero, through: Version.zero)
   /// The greatest key that was staged of each space (a key's first five bytes); nil: of too many spaces to be known.

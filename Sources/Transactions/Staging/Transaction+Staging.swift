@@ -11,23 +11,27 @@ extension Transaction {
   /// before are not valid any more when it has been called twice; those of cursors are until they move.
   @inline(__always)
   package func makeRoom() throws(TransactionError) {
-    let size = unsafe arena.sizeBytes &+ values.sizeBytes &+ writes.overheadSizeBytes
+    let size = memorySizeBytes
     if size > staged?.nextSizeBytes ?? crowd.nextLookSizeBytes { try outgrow(size) }
   }
 
+  @inline(__always)
+  private var memorySizeBytes: Int { unsafe arena.sizeBytes &+ values.sizeBytes &+ writes.overheadSizeBytes }
+
   @inline(never)
   private func outgrow(_ sizeBytes: Int) throws(TransactionError) {
-    guard staged != nil || sizeBytes > manager.options.stagingSizeBytes || makesWay(sizeBytes: sizeBytes) else {
-      return
-    }
-    if mayStage() { try stage() }
+    let isLarge = sizeBytes > manager.options.stagingSizeBytes - (staged?.earlySizeBytes ?? 0)
+    if isLarge || makesWay(sizeBytes: sizeBytes), mayStage() { try stage() }
   }
 
-  private func mayStage() -> Bool {
-    guard pendingEntry == nil, state == .active, !staysInMemory else { return false }
+  private func mayStage() -> Bool { pendingEntry == nil && state == .active && !mustStayInMemory() }
+
+  /// Whether it has written what cannot be staged, before it was large.
+  private func mustStayInMemory() -> Bool {
+    if staysInMemory { return true }
     settle()
-    staysInMemory = staged == nil && !canBeStaged
-    return !staysInMemory
+    staysInMemory = (staged.map { $0.earlySizeBytes < manager.options.stagingSizeBytes } ?? true) && !canBeStaged
+    return staysInMemory
   }
 
   package static var longestStagedKeySizeBytes: Int { StagedWrites.longestKeySizeBytes }
@@ -63,12 +67,18 @@ extension Transaction {
     giveBackMemory(staged)
   }
 
+  /// Before a commit, whose batch has either all writes or none.
+  func stageAllOrNothing() throws(TransactionError) {
+    if let staged, mustStayInMemory() { try takeBack(staged) } else { try stage() }
+  }
+
   /// Stages what was written, and behind it puts that need no lock, without taking them into memory. Leaves the first that does
   /// not ascend or is a duplicate, and those behind it.
   func stage(_ puts: inout PackedPuts) throws(TransactionError) {
     guard mayStage() else { return }
     if unsafe staged?.last.sequence != writes.sequence || staged?.isTorn == true { try stage() }
     guard let staged else { preconditionFailure("it has just staged") }
+    staged.earlySizeBytes = manager.options.stagingSizeBytes
     // One of the keys that are left in memory for their locks may be among them.
     unsafe writes.forgetStaged()
     var parts = StagedParts(self, staged)
@@ -82,6 +92,8 @@ extension Transaction {
 
   /// All is staged: begins with an empty write set. Keys whose locks have nodes in the lock table stay.
   private func giveBackMemory(_ staged: StagedWrites) {
+    let bound = manager.options.stagingSizeBytes
+    staged.earlySizeBytes = min(bound, staged.earlySizeBytes + memorySizeBytes)
     var kept = unsafe Arena()
     var next = unsafe writes.successor(&kept)
     for index in unsafe 0..<held.count {
@@ -111,7 +123,6 @@ extension Transaction {
     usedMemory = nil
     // The bound spares a transaction staging. Once it stages, an eighth of that does, and more as it grows: larger steps are
     // longer runs of sorted keys for the memtable.
-    let bound = manager.options.stagingSizeBytes
     let step = min(bound, bound / 8 + bound / 512 * staged.count)
     unsafe staged.nextSizeBytes = step + arena.sizeBytes + writes.overheadSizeBytes
   }
@@ -237,14 +248,25 @@ extension Transaction {
   /// Takes all that is staged back into memory, to be prepared. After an error only a rollback is left.
   func unstage() throws(TransactionError) {
     guard let staged else { return }
-    try stage()
-    try requireRoom(toPrepare: staged)
+    if !mustStayInMemory() {
+      try stage()
+      try requireRoom(toPrepare: staged)
+    }
+    try takeBack(staged)
+  }
+
+  /// What memory says of a key is newer, and stays.
+  private func takeBack(_ staged: StagedWrites) throws(TransactionError) {
+    let first = staged.last.sequence
     unsafe try forEachRecord(of: staged) { key, record in
       claim?.latch.lock()
       let known = unsafe writes.entries.count
       let entry = unsafe writes.findOrAdd(key, &arena)
       if entry == known { unsafe writes.noteStaged(entry, record.strength) }
       claim?.latch.unlock()
+      guard unsafe writes.entries.pointer(entry).pointee.kind == WriteEntry.none,
+        unsafe !writes.isRangeDeleted(key, after: first, asOf: writes.sequence)
+      else { return }
       if unsafe record.kind == WriteBatch.Kind.put.rawValue { unsafe writes.put(entry, record.value, &values) }
       if unsafe record.kind == WriteBatch.Kind.delete.rawValue { unsafe writes.delete(entry) }
     }

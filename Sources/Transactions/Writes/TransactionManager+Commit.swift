@@ -46,7 +46,7 @@ extension TransactionManager {
     }
     do throws(TransactionError) {
       if transaction.staged != nil {
-        try transaction.stage()
+        try transaction.stageAllOrNothing()
         if unsafe transaction.isTracked { seal(transaction) }
       }
       let batch = unsafe try transaction.encodeBatch()

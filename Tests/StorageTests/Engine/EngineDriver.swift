@@ -26,7 +26,8 @@ final class EngineDriver {
   /// Sizes at which every edge is reached: memtables of a few groups, blocks of a few entries, tables of a few blocks.
   static func smallOptions(memtableSizeBytes: Int) -> EngineOptions {
     var options = EngineOptions()
-    options.memtableSizeBytes = memtableSizeBytes
+    // The header counts toward the size: the smallest would be full after each group, and flushes leave no turn to merges.
+    options.memtableSizeBytes = memtableSizeBytes + 512
     options.background = false
     options.gapDeletions = 1
     (options.litterSteps, options.leastLitterCount) = (8, 2)
