@@ -1,3 +1,4 @@
+internal import Platform
 internal import SQL
 internal import Shell
 internal import Synod
@@ -23,11 +24,22 @@ struct Feedback {
   private var reported: UInt64 = 0
   private var reportedAt: UInt64 = 0
   private var isAnswerWanted = false
+  private var backlog = Backlog()
   private static let pauseNanoseconds: UInt64 = 10_000_000_000
 
   init(_ stream: CopyStream) { self.stream = stream }
 
+  /// - Parameter milliseconds: how long it may take, besides a rest (Backlog).
   mutating func next(milliseconds: Int32) throws(SQLError) -> Piece {
+    if backlog.wantsRest {
+      let piece = try receive(milliseconds: 0)
+      guard piece == .nothing else { return piece }
+      FutexWord().wait(while: 0, timeoutNanoseconds: max(1, backlog.takeRest(at: LinuxClock().bootNanoseconds)))
+    }
+    return try receive(milliseconds: milliseconds)
+  }
+
+  private mutating func receive(milliseconds: Int32) throws(SQLError) -> Piece {
     let piece: CopyStream.Piece
     do throws(DatabaseError) { piece = try stream.next(milliseconds: milliseconds) } catch {
       throw SQLError(ofPublisher: error)
@@ -40,14 +52,16 @@ struct Feedback {
   }
 
   private mutating func read(_ message: [UInt8]) throws(SQLError) -> Piece {
-    func number(_ offset: Int) -> UInt64 { message[offset..<offset + 8].reduce(0) { $0 << 8 | UInt64($1) } }
+    func number(_ offset: Int) -> UInt64 { message.bigEndianNumber(at: offset) }
     switch message.first.map({ UnicodeScalar($0) }) {
     case "w" where message.count >= 25:
       received = max(received, number(1))
       end = max(end, number(9))
       sent = Int64(bitPattern: number(17))
       receivedAt = EvaluationContext.clock()
-      return .change(Array(message[25...]))
+      let change = Array(message[25...])
+      backlog.note(change, sent: sent)
+      return .change(change)
     case "k" where message.count >= 18:
       end = max(end, number(1))
       sent = Int64(bitPattern: number(9))
