@@ -34,6 +34,7 @@ struct Feedback {
     if backlog.wantsRest {
       let piece = try receive(milliseconds: 0)
       guard piece == .nothing else { return piece }
+      // A timeout of 0 would be none.
       FutexWord().wait(while: 0, timeoutNanoseconds: max(1, backlog.takeRest(at: LinuxClock().bootNanoseconds)))
     }
     return try receive(milliseconds: milliseconds)
