@@ -73,7 +73,7 @@ struct ServeCommand: ParsableCommand {
   @Option(help: "How many of them are kept for superusers.")
   var superuserReservedConnections = 3
 
-  @Option(help: "How many processors sessions use at once. (default: all)")
+  @Option(help: "How many processors sessions use at once. (default: all that the process may use)")
   var threads: Int?
 
   @Option(
@@ -302,7 +302,7 @@ struct ServeCommand: ParsableCommand {
     logger.notice("no role has a password yet: nobody can come in where one is asked for", metadata: ["set": "\(how)"])
   }
 
-  private var loopCount: Int { max(1, threads ?? ProcessInfo.processInfo.activeProcessorCount) }
+  private var loopCount: Int { max(1, threads ?? Processors.available()) }
 
   private func serverOptions() throws -> Server.Options {
     let places = try (listen.isEmpty ? ["127.0.0.1:7432"] : listen).enumerated().map { index, text in

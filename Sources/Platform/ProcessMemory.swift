@@ -55,35 +55,7 @@ package enum ProcessMemory {
   /// What the machine has, or what the process' control group may take of it, in bytes.
   package static func available() -> Int {
     let machine = sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE))
-    return controlGroupLimits().reduce(machine, min)
-  }
-
-  /// The limits of the process' control group and those above it.
-  private static func controlGroupLimits() -> [Int] {
-    var files = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
-    // One line for each hierarchy: number:controllers:path. Version 2 has number 0.
-    for line in text("/proc/self/cgroup").split(separator: "\n") {
-      let parts = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-      guard parts.count == 3 else { continue }
-      let isNew = parts[0] == "0"
-      guard isNew || parts[1].split(separator: ",").contains("memory") else { continue }
-      var path = parts[2]
-      while path.count > 1 {
-        files.append(
-          isNew ? "/sys/fs/cgroup\(path)/memory.max" : "/sys/fs/cgroup/memory\(path)/memory.limit_in_bytes")
-        path = path[..<(path.lastIndex(of: "/") ?? path.startIndex)]
-      }
-    }
-    return files.compactMap { Int(text($0).prefix { $0.isNumber }) }.filter { $0 > 0 }
-  }
-
-  /// A small file's text; empty where there is none.
-  private static func text(_ path: String) -> String {
-    let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return "" }
-    defer { close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: 4096)
-    let count = unsafe read(descriptor, &bytes, bytes.count)
-    return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
+    let files = ControlGroup.folders(of: "memory").flatMap { [$0 + "/memory.max", $0 + "/memory.limit_in_bytes"] }
+    return files.compactMap { Int(ControlGroup.text($0).prefix { $0.isNumber }) }.filter { $0 > 0 }.reduce(machine, min)
   }
 }

@@ -17,6 +17,23 @@ import Testing
     #expect(ProcessMemory.available() > 64 << 20)
   }
 
+  @Test func processorsAreThoseThatMayBeUsed() {
+    func count(_ mask: String, _ quotas: String...) -> Int {
+      let status = "Name:\tsynod\nCpus_allowed:\t\(mask)\nCpus_allowed_list:\t0-63\n"
+      return Processors.available(online: 48, status: status, quotas: quotas)
+    }
+    let all = "ffffffff,ffffffff"
+    #expect(count(all) == 48)
+    #expect(count("00000003,00000010") == 3)
+    // A part of a processor needs a whole one, and the narrowest group counts.
+    #expect(count(all, "50000 100000\n") == 1)
+    #expect(count(all, "800000 100000\n", "250000\n100000\n") == 3)
+    #expect(count("3", "800000 100000\n") == 2)
+    #expect(count(all, "max 100000\n", "-1\n100000\n", "", "5 0", "\(Int.max) 1") == 48)
+    #expect(Processors.available(online: -1, status: "", quotas: []) == 1)
+    #expect(Processors.available() >= 1)
+  }
+
   @Test func aFaultIsReadAsItWasWritten() throws {
     let fault = try #require(ProcessFault("2 4 1767225600000 1 1a2b,3c\nloop\nSELECT 1\nFROM t"))
     #expect(fault.early == 2 && fault.signalName == "SIGILL" && fault.wasReady)
