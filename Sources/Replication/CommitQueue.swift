@@ -67,6 +67,10 @@ struct CommitQueue: Sendable {
   /// Versions that were proposed in the last leadership, and of which nobody will ever know whether they were chosen.
   private var unknown: ClosedRange<Version>?
 
+  private var gathering = Gathering()
+  /// The last group that was proposed, until `gathering` has been told of it.
+  private var lastProposal: (count: Int, sizeBytes: Int, time: UInt64)?
+
   func isUnknown(_ version: Version) -> Bool { unknown?.contains(version) ?? false }
 
   var hasProposed: Bool { !proposed.isEmpty }
@@ -78,6 +82,7 @@ struct CommitQueue: Sendable {
     nextVersion = next
     inDoubtSince = 0
     unknown = nil
+    (gathering, lastProposal) = (Gathering(), nil)
   }
 
   /// Takes no more. Returns the groups that were not proposed, and their first version.
@@ -121,10 +126,11 @@ struct CommitQueue: Sendable {
 
   /// The oldest group, if somebody waits for it: to be proposed now. At every moment a group that is not over is in one
   /// of the two lists: who asks for it must find it.
-  mutating func takeAsked() -> ReplicatedGroup? {
+  mutating func takeAsked(at now: UInt64) -> ReplicatedGroup? {
     guard isOpen, let first = waiting.first, first.isAsked, !first.batches.isEmpty else { return nil }
     waiting.removeFirst()
     proposed.append(first)
+    lastProposal = (first.batches.transactionCount, first.batches.count, now)
     return first
   }
 
@@ -132,6 +138,25 @@ struct CommitQueue: Sendable {
   var askedSizeBytes: Int? {
     guard isOpen, let first = waiting.first, first.isAsked, !first.batches.isEmpty else { return nil }
     return first.batches.count
+  }
+
+  /// How much longer the oldest group waits for more commits, now that it could be proposed; 0 where it does not.
+  ///
+  /// - Parameter isPastHold: the last proposal holds up no further group.
+  mutating func waitNanoseconds(at now: UInt64, isPastHold: Bool) -> UInt64 {
+    let (count, size) = (waiting.first?.batches.transactionCount ?? 0, askedSizeBytes)
+    if let last = lastProposal, isPastHold || size != nil {
+      gathering.noteWrite(count: last.count, sizeBytes: last.sizeBytes, behind: count, from: last.time, to: now)
+      lastProposal = nil
+    }
+    guard let size, size <= Gathering.largestSizeBytes, waiting.count == 1 else { return 0 }
+    return gathering.wait(count: count, at: now)
+  }
+
+  /// Whether a group that waits for more commits need not any longer.
+  var isGathered: Bool {
+    guard lastProposal == nil, let first = waiting.first else { return false }
+    return waiting.count > 1 || gathering.isComplete(first.batches.transactionCount)
   }
 
   /// Its record is built.

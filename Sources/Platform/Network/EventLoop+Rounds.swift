@@ -9,14 +9,27 @@ extension EventLoop {
   /// Nothing is held for longer, but for the handler that runs then.
   private static var holdNanoseconds: UInt64 { 1_000_000 }
   private static var usualHeldCount: Int { 32 }
+  package static var holdingEventsInRow: Int { 16 }
 
   /// Whether others wait behind the handler that the calling thread runs: several for their turn, or any for a withheld answer.
   package static var isCrowded: Bool { LoopThread.current?.isCrowded ?? false }
 
+  /// Whether the calling thread turns a loop that has lately served several sources.
+  package static var hasCompany: Bool { LoopThread.current?.isAlone == false }
+
+  /// Whether the calling thread turns a loop whose last events all ended in `whenAtLeisure`. Their sources wait for what is held,
+  /// so while that takes a moment, probably nobody else waits for the loop.
+  package static var servesOnlyWaiters: Bool {
+    guard let thread = LoopThread.current, thread.loop?.isTurnedByCaller == true else { return false }
+    return thread.lastHoldingEvent == thread.eventCount && thread.holdingEvents >= holdingEventsInRow
+  }
+
   /// Runs `body`, which is quick, when the caller's loop has nothing else at hand, changes its thread, or has held it for a
   /// millisecond. At once where the caller turns no loop.
   package static func whenAtLeisure(_ body: @escaping @Sendable () -> Void) {
-    guard let loop = LoopThread.current?.loop else { return body() }
+    guard let thread = LoopThread.current, let loop = thread.loop else { return body() }
+    thread.holdingEvents = thread.eventCount &- thread.lastHoldingEvent <= 1 ? thread.holdingEvents &+ 1 : 1
+    thread.lastHoldingEvent = thread.eventCount
     loop.held.withLock { held in
       if held.isEmpty {
         loop.heldUntil.store(synod_boot_nanoseconds() &+ holdNanoseconds, ordering: .relaxed)

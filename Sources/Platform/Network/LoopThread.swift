@@ -24,6 +24,10 @@ final class LoopThread: @unchecked Sendable {
   var isAlone = false
   /// See `EventLoop.isCrowded`.
   var isCrowded = false
+  /// The events that it has handled; their count when a handler last left something to be held; how many in a row have.
+  var eventCount = 0
+  var lastHoldingEvent = 0
+  var holdingEvents = 0
   /// Whether it pays to look for what handlers wait for.
   var waits = SpinCredit()
   /// What the handler that runs asked to be done behind it, on this thread.

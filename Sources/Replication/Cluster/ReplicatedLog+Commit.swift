@@ -107,10 +107,10 @@ extension ReplicatedLog: CommitLog {
   private static let spinNanoseconds: UInt64 = 100_000
 
   private func ask(_ version: Version) -> ReplicatedGroup? {
-    let group = commits.withLock { $0.ask(version) }
+    let (group, isGathered) = commits.withLock { ($0.ask(version), $0.isGathered) }
     // While a write is under way, its end proposes the next group; while a group is held, what ends that.
     if group != nil, !isDiskBusy.load(ordering: .acquiring) || isDiskOvertaken.load(ordering: .acquiring),
-      !isHeld.load(ordering: .sequentiallyConsistent)
+      isGathered || !isHeld.load(ordering: .sequentiallyConsistent)
     {
       enter { _ in }
     }
@@ -125,10 +125,22 @@ extension ReplicatedLog: CommitLog {
     guard clock.bootNanoseconds < until, let size = commits.withLock({ $0.askedSizeBytes }),
       size < options.holdSizeBytes
     else { return false }
+    hold(until: until, &core)
+    return true
+  }
+
+  /// Whether the next group is to wait for those who have just been answered (`Gathering`).
+  private func gathers(_ core: inout Core, at now: UInt64) -> Bool {
+    let isPastHold = core.replica.chosen == core.replica.last || now >= core.lastBuild &+ options.holdNanoseconds
+    let wait = commits.withLock { $0.waitNanoseconds(at: now, isPastHold: isPastHold) }
+    if wait > 0 { hold(until: now + wait, &core) }
+    return wait > 0
+  }
+
+  private func hold(until: UInt64, _ core: inout Core) {
     heldUntil.store(until, ordering: .relaxed)
     isHeld.store(true, ordering: .sequentiallyConsistent)
     if diskSleepsUntil.load(ordering: .sequentiallyConsistent) > until { core.due.insert(.writes) }
-    return true
   }
 
   /// Whether the next group may be proposed as far as this node's disk is concerned: nothing is being written, or it takes so
@@ -147,9 +159,10 @@ extension ReplicatedLog: CommitLog {
   /// it.
   func pump(_ core: inout Core) {
     while core.leadership?.isOpen == true, isDiskReady(core), core.replica.proposalRefusal == nil {
-      if holds(&core) { return }
+      let time = clock.bootNanoseconds
+      if holds(&core) || gathers(&core, at: time) { return }
       isHeld.store(false, ordering: .sequentiallyConsistent)
-      guard let group = commits.withLock({ $0.takeAsked() }) else { return }
+      guard let group = commits.withLock({ $0.takeAsked(at: time) }) else { return }
       let record = unsafe makeRecord(
         .transactionGroup, slot: core.replica.last + 1, previous: core.replica.lastChain, origin: core.replica.ballot,
         count: group.batches.transactionCount, payload: group.batches.payload, draft: group.batches.draft, &core)

@@ -172,7 +172,7 @@ package final class ReplicatedLog: Sendable {
   /// Something was written behind the last seal, and when the last write ended.
   let isUnsealed = Atomic(false)
   let lastWriteEnd = Atomic<UInt64>(0)
-  /// A group waits until what is before it is chosen, or until `heldUntil`, when the disk's thread proposes it.
+  /// A group waits until what is before it is chosen and it is gathered, or until `heldUntil`, when the disk's thread proposes it.
   let isHeld = Atomic(false)
   let heldUntil = Atomic<UInt64>(0)
   /// When the disk's thread wakes by itself; 0 while it is awake.

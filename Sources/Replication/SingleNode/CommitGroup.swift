@@ -11,6 +11,8 @@ final class CommitGroup: @unchecked Sendable {
   /// Whether somebody waits for it (otherwise nobody needs it written yet), and whether for its durability.
   var isAsked = false
   var needsDurability = false
+  /// Somebody waits for it who would not wait for the disk: it is not held for others.
+  var isUrgent = false
   /// Threads that sleep on `word`.
   var waiterCount = 0
   var callbacks: [Callback] = []
@@ -54,6 +56,7 @@ final class CommitGroup: @unchecked Sendable {
     batches.removeAll()
     isAsked = false
     needsDurability = false
+    isUrgent = false
     waiterCount = 0
     isPromoted = false
   }

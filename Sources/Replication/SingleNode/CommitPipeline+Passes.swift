@@ -42,6 +42,7 @@ extension CommitPipeline {
     let promoted = state.withLock { state -> FutexWord? in
       state.isRunning = false
       if state.hasWork && state.failure == nil {
+        if gathers(&state, &wakesThread) { return nil }
         if let next = state.queue.first, next.waiterCount > 0, next.waiterCount <= options.inlineWaiters,
           next.callbacks.isEmpty
         {
@@ -118,7 +119,7 @@ extension CommitPipeline {
       fail(failure)
       return
     }
-    finish(group, wrote: wrote, unwritten: unwritten)
+    finish(group, wrote: wrote, unwritten: unwritten, begun: times.built)
   }
 
   /// Writes the frame; everything in it is durable. What is in it has its versions and may be applied: where there is no
@@ -168,7 +169,7 @@ extension CommitPipeline {
     }
   }
 
-  func finish(_ group: CommitGroup?, wrote: Bool, unwritten: Int) {
+  func finish(_ group: CommitGroup?, wrote: Bool, unwritten: Int, begun: UInt64 = 0) {
     var callbacks: [CommitGroup.Callback] = []
     var sleepers = 0
     if let group {
@@ -188,6 +189,7 @@ extension CommitPipeline {
       state.inFlight = nil
       if let group {
         state.noteCrowd(after: group, limit: options.inlineWaiters)
+        noteGathered(group, wrote: wrote, from: begun, to: now, &state)
         sleepers = group.waiterCount
         swap(&callbacks, &group.callbacks)
         if group.lastVersion.rawValue > durableVersion.load(ordering: .relaxed) { putOff(&callbacks, &state) }

@@ -21,12 +21,16 @@ extension CommitPipeline {
         state.isThreadSignalled = false
         state.isThreadParked = false
         if state.isStopping { return .stop }
+        let hasWork = !state.isRunning && state.hasWork && state.failure == nil
+        let pause = hasWork ? waitNanoseconds(&state) : watchNanoseconds(state)
+        state.isThreadWatching = pause > 0
+        if pause > 0 { return .sleep(threadWord.load(), pause) }
         if state.isRunning {
           // Whoever runs hands over what is asked for. What is due later is looked at then: to be woken for it would cost
           // every lone commit a system call before its answer.
           return .sleep(threadWord.load(), max(1_000_000, options.sealDelayNanoseconds))
         }
-        if state.hasWork && state.failure == nil {
+        if hasWork {
           state.isRunning = true
           return .run
         }
@@ -52,7 +56,7 @@ extension CommitPipeline {
     while true {
       pass()
       let goesOn = state.withLock { state in
-        if state.hasWork && state.failure == nil { return true }
+        if state.hasWork && state.failure == nil && waitNanoseconds(&state) == 0 { return true }
         state.isRunning = false
         return false
       }

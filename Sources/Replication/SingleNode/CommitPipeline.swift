@@ -18,7 +18,8 @@
 //
 // Who runs a pass: a committing thread, inline, when nothing is under way and at most two wait (no wake-up at all on a
 // quiet system); otherwise the log thread, pass after pass for as long as somebody waits. A group closes when the write
-// before it is done, or at 1 MiB. Nothing waits for a timer.
+// before it is done, or at 1 MiB; it stays open a little longer where others are about to join (`Gathering`), and the last of
+// those may write it.
 //
 // Waiters sleep on a futex word of their group, so that a finished write wakes those whom it concerns and nobody else.
 //
@@ -31,7 +32,7 @@
 //    when its group was taken, or delivered, without it waits for the next write, which he causes.
 // 3. After a failed write nothing is delivered or acknowledged any more.
 // 4. `running` is held by at most one thread; whoever holds it owns `Leader`.
-// 5. Whoever leaves `running` with asked work left has woken somebody who will take it.
+// 5. Whoever leaves `running` with asked work left has woken somebody who will take it, or the log thread is watching.
 
 package import Commits
 package import Encoding
@@ -52,6 +53,8 @@ package final class CommitPipeline: CommitLog {
     var unwrittenCallbacks: [CommitGroup.Callback] = []
     /// The log thread sleeps without a timeout.
     var isThreadParked = false
+    /// It looks again by itself, before a group that begins to wait now has waited long enough.
+    var isThreadWatching = false
     var isThreadSignalled = false
     var isStopping = false
     /// Bytes that queued groups and the unwritten frame may take in the log.
@@ -62,6 +65,7 @@ package final class CommitPipeline: CommitLog {
     var lastWrite: UInt64 = 0
     /// Groups to go until an event loop writes by itself again: several clients have been committing at once.
     var crowdedGroups = 0
+    var gathering = Gathering()
     var isUnsealed = false
     var failure: CommitError?
 
@@ -221,12 +225,15 @@ package final class CommitPipeline: CommitLog {
           ask(group, durable: durable, &state)
           group.waiterCount += 1
         }
-        let mayRun = group.waiterCount <= options.inlineWaiters || group.isPromoted || !durable || !options.usesThread
-        if !state.isRunning && mayRun {
-          state.isRunning = true
-          return .run
+        if !state.isRunning, !gathers(&state, &wakesThread) {
+          if group.waiterCount <= options.inlineWaiters || group.isPromoted || !durable || !options.usesThread
+            || state.gathering.isComplete(group.batches.transactionCount) && !EventLoop.hasCompany
+          {
+            state.isRunning = true
+            return .run
+          }
+          wakesThread = signal(&state)
         }
-        if !state.isRunning { wakesThread = signal(&state) }
         return .sleep(group, group.word.load())
       }
       if wakesThread { wakeThread() }
@@ -255,7 +262,7 @@ package final class CommitPipeline: CommitLog {
   /// Marks a group, and all before it, as waited for.
   private func ask(_ group: CommitGroup, durable: Bool, _ state: inout State) {
     group.isAsked = true
-    if durable { group.needsDurability = true }
+    if durable { group.needsDurability = true } else { group.isUrgent = true }
     for earlier in state.queue {
       if earlier === group { break }
       earlier.isAsked = true
@@ -272,7 +279,7 @@ package final class CommitPipeline: CommitLog {
       if delivered.load(ordering: .relaxed) >= version.rawValue { return false }
       let group = group(of: version, &state)
       guard !state.isRunning, state.crowdedGroups == 0 || !options.usesThread,
-        group.waiterCount + group.callbacks.count < options.inlineWaiters
+        group.waiterCount + group.callbacks.count < options.inlineWaiters, !mayGather(state)
       else { return false }
       ask(group, durable: true, &state)
       state.isRunning = true
@@ -286,7 +293,7 @@ package final class CommitPipeline: CommitLog {
 
   /// Calls `body` once `version` is delivered (and durable, where that is asked for) or has failed: at once on this thread
   /// if it is so already, otherwise on the thread that delivers, after the delivery of the whole group. It must be quick
-  /// and must not wait.
+  /// and must not wait. An event loop that asks at its leisure may write the group here.
   package func whenDelivered(
     _ version: Version, durable: Bool, _ body: @escaping @Sendable (Result<Void, CommitError>) -> Void
   ) {
@@ -310,8 +317,8 @@ package final class CommitPipeline: CommitLog {
           if group.callbacks.isEmpty { group.callbacks.reserveCapacity(CommitGroup.usualCallbackCount) }
           group.callbacks.append(callback)
         }
-        guard !state.isRunning else { return }
-        if options.usesThread {
+        guard !state.isRunning, !gathers(&state, &wakesThread) else { return }
+        if options.usesThread, !(durable && loopWrites(state.queue.first, state)) {
           wakesThread = signal(&state)
         } else {
           state.isRunning = true

@@ -56,6 +56,36 @@ import Testing
     }
   }
 
+  @Test func aLoopKnowsWhetherItServesOnlyThoseWhoWait() throws {
+    try withGroup(loops: 1, slice: Self.slice) { group in
+      try withGroup(loops: 1) { clients in
+        // 1 is answered when the loop is at leisure, 0 at once.
+        let listener = try Listener.listen(on: loopback(), group: group) { _ in
+          TestHandler {
+            $0.onReceived = { bytes, connection in
+              guard bytes == [1] else { return connection.send([EventLoop.servesOnlyWaiters ? 1 : 0]) }
+              EventLoop.whenAtLeisure {
+                let answer: UInt8 = EventLoop.servesOnlyWaiters ? 1 : 0
+                connection.execute { connection.send([answer]) }
+              }
+            }
+          }
+        }
+        let collector = Collector()
+        let connection = try client(listener.address, on: clients.next(), sending: [0], into: collector)
+        let row = [UInt8](repeating: 1, count: 2 * EventLoop.holdingEventsInRow)
+        for (place, byte) in (row + [0, 1]).enumerated() {
+          collector.wait { $0.count == place + 1 }
+          connection.execute { connection.send([byte]) }
+        }
+        collector.wait { $0.count == row.count + 3 }
+        #expect(collector.bytes.prefix(EventLoop.holdingEventsInRow).allSatisfy { $0 == 0 })
+        #expect(collector.bytes.suffix(3) == [1, 0, 0])
+        #expect(!EventLoop.servesOnlyWaiters && !EventLoop.hasCompany)
+      }
+    }
+  }
+
   @Test func aHandlerMayWaitForWhatIsHeld() throws {
     try withGroup(loops: 1, slice: Self.slice) { group in
       let (loop, held, done) = (group.next(), Tally(), Tally())
