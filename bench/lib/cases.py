@@ -419,7 +419,9 @@ def served(options):
             "put", "Durable put of one row or key, served", counted(clients, "client"), clients, SQL + ["redis", "etcd"],
             lambda world, system, clients=clients: put(world, system, clients),
             "an INSERT by pgbench -M prepared; SET with appendfsync=always by redis-benchmark; /v3/kv/put of etcd's JSON gateway"))
-    for clients in options.clients:
+    # Whether a few clients share their writes shows here.
+    few = [2, 4] if {1, 8} <= set(options.clients) else []
+    for clients in sorted({*options.clients, *few}):
         cases.append(Case(
             "put", "Durable put by one client program, served", counted(clients, "client"), clients, SQL + ["redis"],
             lambda world, system, clients=clients: put_alike(world, system, clients),

@@ -204,6 +204,14 @@ class World:
             self.programs[name] = path
         return self.programs[name]
 
+    def slow_disk(self, microseconds: int) -> None:
+        """Slows the durable writes of all programs that are started from now on."""
+        library = os.path.join(self.work, "slow_disk.so")
+        source = os.path.join(self.here, "peers", "slow_disk.c")
+        output(["cc", "-O2", "-shared", "-fPIC", f"-DDELAY={microseconds}", "-o", library, source])
+        os.chmod(library, 0o755)
+        os.environ["LD_PRELOAD"] = " ".join([library] + os.environ.get("LD_PRELOAD", "").split())
+
     def has(self, system):
         """Whether a system can be measured here."""
         if system in self.options.without:

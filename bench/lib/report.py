@@ -61,6 +61,8 @@ def markdown(place, stamp, world, about, floors, results):
     text = [f"# Measurements of {stamp} UTC", ""]
     if options.small:
         text += ["**A small run: it shows that everything works. The figures mean nothing.**", ""]
+    if options.slow_disk:
+        text += [f"**Each durable write was made {options.slow_disk} µs slower.**", ""]
     if about["cases_left_out"]:
         text += [f"**The run was stopped before its last {about['cases_left_out']} cases.**", ""]
     text += [

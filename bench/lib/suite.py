@@ -1,6 +1,7 @@
 """All cases, and how they are run: every system in turn, and again."""
 import os
 import shutil
+import statistics
 import subprocess
 
 import cases
@@ -62,7 +63,8 @@ def run(world, chosen):
                     errors[system] = str(error)
                     machine.say(f"  {case.name}: {system}: {error}")
         line = ", ".join(
-            f"{system} {samples[system][-1].get('per_second', 0):.0f}/s" for system in case.systems if samples[system])
+            f"{system} {statistics.median(sample.get('per_second', 0) for sample in found):.0f}/s"
+            for system, found in samples.items() if found)
         machine.say(f"{case.name}: {line}")
         yield {
             "group": case.group, "table": case.table, "label": case.label, "x": case.x, "tool": case.tool,
