@@ -7,9 +7,7 @@ extension CommitPipeline {
 
   /// How much longer the next group waits for more commits; 0 where it is to be written. Nobody may be running.
   func waitNanoseconds(_ state: inout State) -> UInt64 {
-    guard state.gathering.isOn, state.queue.count == 1, !state.isFlushAsked, case let open = state.queue[0],
-      !open.isUrgent, open.batches.count <= Gathering.largestSizeBytes
-    else { return 0 }
+    guard let open = state.gatheringGroup, !open.isUrgent, !state.isFlushAsked else { return 0 }
     return state.gathering.wait(count: open.batches.transactionCount, at: clock.bootNanoseconds)
   }
 
@@ -26,18 +24,20 @@ extension CommitPipeline {
     return state.gathering.mayGather(at: clock.bootNanoseconds)
   }
 
-  /// Whether the calling event loop writes `group`, which it has made complete.
-  func loopWrites(_ group: CommitGroup?, _ state: State) -> Bool {
-    guard let group, state.gathering.isComplete(group.batches.transactionCount) else { return false }
+  /// Whether the calling event loop writes the next group, which it has made complete.
+  func loopWrites(_ state: State) -> Bool {
+    guard let open = state.gatheringGroup, state.gathering.isComplete(open.batches.transactionCount) else {
+      return false
+    }
     return state.gathering.writeNanoseconds <= Self.shortWriteNanoseconds && EventLoop.servesOnlyWaiters
   }
 
   /// How long the log thread sleeps while a group may begin to wait, which then need not wake it; 0 where none will.
   func watchNanoseconds(_ state: State) -> UInt64 {
-    guard state.gathering.isOn, state.isRunning || state.gathering.mayGather(at: clock.bootNanoseconds) else {
-      return 0
-    }
-    return state.gathering.limitNanoseconds
+    guard state.gathering.isOn else { return 0 }
+    // From one write's end to the next: the way back, the wait and the write. Beyond that the disk stands still.
+    let limit = state.gathering.limitNanoseconds
+    return clock.bootNanoseconds < state.lastWrite + (state.isRunning ? 3 : 1) * limit ? limit : 0
   }
 
   /// Tells `Gathering` of a group that was delivered, in a pass that began at `start`.
@@ -46,5 +46,12 @@ extension CommitPipeline {
     state.gathering.noteWrite(
       count: group.batches.transactionCount, sizeBytes: group.batches.count,
       behind: state.queue.first?.batches.transactionCount ?? 0, from: start, to: end)
+  }
+}
+
+extension CommitPipeline.State {
+  /// The next group, if it is the only one, is small, and several are expected in it.
+  fileprivate var gatheringGroup: CommitGroup? {
+    gathering.isOn && queue.count == 1 && queue[0].batches.count <= Gathering.largestSizeBytes ? queue[0] : nil
   }
 }

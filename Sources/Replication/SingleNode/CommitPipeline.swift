@@ -318,7 +318,7 @@ package final class CommitPipeline: CommitLog {
           group.callbacks.append(callback)
         }
         guard !state.isRunning, !gathers(&state, &wakesThread) else { return }
-        if options.usesThread, !(durable && loopWrites(state.queue.first, state)) {
+        if options.usesThread, !(durable && loopWrites(state)) {
           wakesThread = signal(&state)
         } else {
           state.isRunning = true
