@@ -25,7 +25,7 @@ extension EventLoop {
   }
 
   /// Runs `body`, which is quick, when the caller's loop has nothing else at hand, changes its thread, or has held it for a
-  /// millisecond. At once where the caller turns no loop.
+  /// millisecond. At once where the caller turns no loop. It may take a short write's time while `servesOnlyWaiters`.
   package static func whenAtLeisure(_ body: @escaping @Sendable () -> Void) {
     guard let thread = LoopThread.current, let loop = thread.loop else { return body() }
     thread.holdingEvents = thread.eventCount &- thread.lastHoldingEvent <= 1 ? thread.holdingEvents &+ 1 : 1
