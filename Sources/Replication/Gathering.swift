@@ -6,7 +6,7 @@
 //
 // 1. Expected are those of the last write and those that came during it, until a write's time has passed. So nobody waits
 //    who is alone, or who finds the log idle.
-// 2. A group waits until it has so many, and no longer than a write takes with its overhead.
+// 2. A group waits until it has so many, and at most for a write's time with its overhead.
 // 3. Each wait is accounted for: it spares those who join a write, and costs all its length. After losses nobody waits, for ever
 //    more groups. Clients that come independently of their answers only ever lose.
 
