@@ -298,8 +298,24 @@ import Testing
     #expect(try await etcd.until { all.events.count == 41 }, "\(all.events)")
     #expect(all.events == (0...40).map { "w/\($0)=x" })
     _ = try await etcd.ask("kv/deleterange", ["key": Gateway.base64("w/7")])
-    #expect(try await etcd.until { now.events.count == 1 && half.events.count == 1 })
-    #expect(now.events == ["-w/7 was w/7=x"] && half.events == ["-w/7"])
+    #expect(try await etcd.until { !now.events.isEmpty && !half.events.isEmpty })
+    #expect(now.events == ["-w/7 was w/7=x"])
+    #expect(half.events == ["-w/7"])
+  }
+
+  /// A client need not read `created` before it writes.
+  @Test func aWatchIsThereWhenItsAnswerBegins() async throws {
+    let etcd = try Gateway()
+    for round in 0..<20 {
+      let answer = try await etcd.answer("/v3/watch", ["key": Gateway.base64("k\(round)")])
+      let stream = try #require(answer.stream)
+      defer { stream.gone() }
+      try #require(String(decoding: stream.take().bytes, as: UTF8.self).contains("\"created\""))
+      let heard = try Heard(answer)
+      _ = try await etcd.put("k\(round)", "x")
+      #expect(try await etcd.until { !heard.events.isEmpty })
+      #expect(heard.events == ["k\(round)=x"])
+    }
   }
 
   /// Keys are written by single statements and by transactions, while such watches come and go beside one that stays.

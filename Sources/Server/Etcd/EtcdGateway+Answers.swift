@@ -158,8 +158,9 @@ extension EtcdGateway {
 
   // MARK: Streams
 
-  /// Lets a watch begin; false: it cannot, since what it wants to hear is gone, and has been told so.
-  func follow(_ watch: EtcdWatch, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Bool {
+  /// Tells a watch that it is there, and returns the revision of that moment: it will hear all that is written from now on. Nil:
+  /// what it wants to hear is gone, and it has been told so.
+  func create(_ watch: EtcdWatch, _ login: ConsoleLogins.Login, _ parts: Parts) async throws -> Int64? {
     parts.node.refresh()
     let (now, compacted) = try await ask(login, parts, isRepeatable: true) { session in
       // Whether one may: what the others hear is read for all of them together.
@@ -175,8 +176,15 @@ extension EtcdGateway {
     watch.begin(at: now)
     guard watch.after + 1 >= compacted else {
       watch.cancel(compacted: compacted)
-      return false
+      return nil
     }
+    return now
+  }
+
+  /// Lets a watch that was created at `now` catch up and go on; false: what it wants to hear has gone since, and it has been told so.
+  func follow(
+    _ watch: EtcdWatch, createdAt now: Int64, _ login: ConsoleLogins.Login, _ parts: Parts
+  ) async throws -> Bool {
     do {
       try await ask(login, parts, isRepeatable: true) { session in
         try await parts.hub.begin(watch, session, now: now)

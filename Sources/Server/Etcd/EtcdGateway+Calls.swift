@@ -91,7 +91,8 @@ extension EtcdGateway: GRPCService {
       let id = wish.integer("watch_id") == 0 ? free : wish.integer("watch_id")
       guard watches[id] == nil else { throw EtcdError.invalid("there is a watch of the number \(id)") }
       let watch = try EtcdWatch(wish, id: id, parts.node, for: watcher, as: login)
-      return try await follow(watch, login, parts) ? watch : nil
+      guard let now = try await create(watch, login, parts) else { return nil }
+      return try await follow(watch, createdAt: now, login, parts) ? watch : nil
     } catch {
       let error = EtcdError(error)
       // Others are the call's: the client calls again, and goes on where it was.

@@ -317,7 +317,7 @@ package final class EtcdGateway: HTTPService {
       let method = try EtcdMethod.at(request.path.dropFirst("/v3/".count))
       await awaitStart()
       let (login, parts) = try admit(request, to: method)
-      if ["watch", "election/observe"].contains(method.path) { return try stream(method, request, login, parts) }
+      if ["watch", "election/observe"].contains(method.path) { return try await stream(method, request, login, parts) }
       let asked = try EtcdMessage(method.request, json: request.body)
       let answer = try await answer(method, asked, login, parts, request)
       // A stream in gRPC, of which this is the first answer.
@@ -332,7 +332,7 @@ package final class EtcdGateway: HTTPService {
   /// Answers that come for as long as the client stays, a line each.
   private func stream(
     _ method: EtcdMethod, _ request: HTTPRequest, _ login: ConsoleLogins.Login, _ parts: Parts
-  ) throws(EtcdError) -> HTTPAnswer {
+  ) async throws(EtcdError) -> HTTPAnswer {
     let stream = HTTPStream()
     let watcher = EtcdWatcher(stream, .json)
     let work: @Sendable () async throws -> Void
@@ -340,10 +340,14 @@ package final class EtcdGateway: HTTPService {
       var asked = try EtcdMessage(.watchCreation, json: request.body)
       if let wish = try EtcdMessage(method.request, json: request.body).message("create_request") { asked = wish }
       let watch = try EtcdWatch(asked, id: asked.integer("watch_id"), parts.node, for: watcher, as: login)
-      work = {
-        guard try await self.follow(watch, login, parts) else { return stream.end() }
-        stream.whenGone { parts.hub.remove(watch) }
-      }
+      do {
+        // Before the answer's head leaves: a client that has the head may write, and counts on hearing of that.
+        let now = try await create(watch, login, parts)
+        work = {
+          guard let now, try await self.follow(watch, createdAt: now, login, parts) else { return stream.end() }
+          stream.whenGone { parts.hub.remove(watch) }
+        }
+      } catch { work = { throw error } }
     } else {
       let asked = try EtcdMessage(method.request, json: request.body)
       work = { try await self.observe(asked, login, parts, for: watcher) }
