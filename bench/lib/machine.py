@@ -240,15 +240,19 @@ class World:
 
     def settle(self):
         """Waits until no server that runs works any more, ten seconds at most: what one merges or vacuums after its turn would
-        take a processor from the next."""
+        take a processor from the next. Then has the kernel write what they have left in its cache: it would do so within half a
+        minute, all at once, and the disk would stand still for whoever has his turn then."""
         def used():
             return sum(server.processor_seconds() for server in self.servers.values())
 
-        for _ in range(0 if self.options.small or not self.servers else 50):
+        if self.options.small:
+            return
+        for _ in range(50 if self.servers else 0):
             before = used()
             time.sleep(0.2)
             if used() - before < 0.025:
-                return
+                break
+        os.sync()
 
     def spawn(self, command, name, **extra):
         log = open(os.path.join(self.work, name + ".log"), "wb")
