@@ -21,15 +21,15 @@ extension EventLoop {
   /// so while that takes a moment, probably nobody else waits for the loop.
   package static var servesOnlyWaiters: Bool {
     guard let thread = LoopThread.current, thread.loop?.isTurnedByCaller == true else { return false }
-    return thread.lastHoldingEvent == thread.eventCount && thread.holdingEvents >= holdingEventsInRow
+    return thread.lastHoldingEvent == thread.handledEvents && thread.holdingEvents >= holdingEventsInRow
   }
 
   /// Runs `body`, which is quick, when the caller's loop has nothing else at hand, changes its thread, or has held it for a
   /// millisecond. At once where the caller turns no loop. It may take a short write's time while `servesOnlyWaiters`.
   package static func whenAtLeisure(_ body: @escaping @Sendable () -> Void) {
     guard let thread = LoopThread.current, let loop = thread.loop else { return body() }
-    thread.holdingEvents = thread.eventCount &- thread.lastHoldingEvent <= 1 ? thread.holdingEvents &+ 1 : 1
-    thread.lastHoldingEvent = thread.eventCount
+    thread.holdingEvents = thread.handledEvents &- thread.lastHoldingEvent <= 1 ? thread.holdingEvents &+ 1 : 1
+    thread.lastHoldingEvent = thread.handledEvents
     loop.held.withLock { held in
       if held.isEmpty {
         loop.heldUntil.store(synod_boot_nanoseconds() &+ holdNanoseconds, ordering: .relaxed)

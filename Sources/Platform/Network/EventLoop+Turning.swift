@@ -18,7 +18,7 @@ extension EventLoop {
         nextEvent &+= 1
         // The waker's count is never read: it is watched for its edges, and has one whenever it is raised.
         if event.token != Self.wakerToken, let source = source(event.token) {
-          thread.eventCount &+= 1
+          thread.handledEvents &+= 1
           guard dispatch(source, event.events, thread), runDueHeld(thread) else { return false }
         }
       }

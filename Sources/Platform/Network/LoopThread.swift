@@ -25,7 +25,7 @@ final class LoopThread: @unchecked Sendable {
   /// See `EventLoop.isCrowded`.
   var isCrowded = false
   /// The events that it has handled; their count when a handler last left something to be held; how many in a row have.
-  var eventCount = 0
+  var handledEvents = 0
   var lastHoldingEvent = 0
   var holdingEvents = 0
   /// Whether it pays to look for what handlers wait for.
