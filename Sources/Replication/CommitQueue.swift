@@ -1,5 +1,5 @@
 internal import Commits
-internal import Encoding
+package import Encoding
 internal import Log
 internal import Paxos
 internal import Platform
@@ -9,7 +9,7 @@ internal import Synchronization
 ///
 /// `@unchecked Sendable`: batches are changed under `commits`' lock until the group is taken; `outcome` and the callbacks
 /// are guarded by a lock of their own.
-final class ReplicatedGroup: @unchecked Sendable {
+package final class ReplicatedGroup: @unchecked Sendable {
   typealias Outcome = Result<Void, CommitError>
   typealias Callback = @Sendable (Outcome) -> Void
 
@@ -54,7 +54,7 @@ final class ReplicatedGroup: @unchecked Sendable {
 
 /// Groups that wait to be proposed, and groups that wait to be chosen. In the order of versions, the second before the
 /// first.
-struct CommitQueue: Sendable {
+package struct CommitQueue: Sendable {
   /// Commits are taken: this node leads and is ready.
   private(set) var isOpen = false
   private(set) var nextVersion = Version.zero
@@ -71,12 +71,14 @@ struct CommitQueue: Sendable {
   /// The last group that was proposed, until `gathering` has been told of it.
   private var lastProposal: (count: Int, sizeBytes: Int, time: UInt64)?
 
+  package init() {}
+
   func isUnknown(_ version: Version) -> Bool { unknown?.contains(version) ?? false }
 
   var hasProposed: Bool { !proposed.isEmpty }
   var hasWaiting: Bool { waiting.contains { !$0.batches.isEmpty } }
 
-  mutating func open(next: Version) {
+  package mutating func open(next: Version) {
     precondition(proposed.isEmpty && waiting.isEmpty, "what an earlier leadership proposed is decided")
     isOpen = true
     nextVersion = next
@@ -93,7 +95,7 @@ struct CommitQueue: Sendable {
     return (waiting.first.flatMap { $0.batches.isEmpty ? nil : $0.batches.firstVersion } ?? nextVersion, waiting)
   }
 
-  mutating func append(_ batch: UnsafeRawBufferPointer, version: Version, limitBytes: Int) {
+  package mutating func append(_ batch: UnsafeRawBufferPointer, version: Version, limitBytes: Int) {
     unsafe openGroup(batch.count, version, limitBytes).batches.append(batch, version: version)
   }
 
@@ -113,7 +115,7 @@ struct CommitQueue: Sendable {
   }
 
   /// The group of a version that was appended, if it is not over; asks for it, and for all before it.
-  mutating func ask(_ version: Version) -> ReplicatedGroup? {
+  package mutating func ask(_ version: Version) -> ReplicatedGroup? {
     for group in proposed where version <= group.batches.lastVersion {
       return version >= group.batches.firstVersion ? group : nil
     }
@@ -126,7 +128,7 @@ struct CommitQueue: Sendable {
 
   /// The oldest group, if somebody waits for it: to be proposed now. At every moment a group that is not over is in one
   /// of the two lists: who asks for it must find it.
-  mutating func takeAsked(at now: UInt64) -> ReplicatedGroup? {
+  package mutating func takeAsked(at now: UInt64) -> ReplicatedGroup? {
     guard isOpen, let first = waiting.first, first.isAsked, !first.batches.isEmpty else { return nil }
     waiting.removeFirst()
     proposed.append(first)
@@ -143,7 +145,7 @@ struct CommitQueue: Sendable {
   /// How much longer the oldest group waits for more commits, now that it could be proposed; 0 where it does not.
   ///
   /// - Parameter isPastHold: the last proposal holds up no further group.
-  mutating func waitNanoseconds(at now: UInt64, isPastHold: Bool) -> UInt64 {
+  package mutating func waitNanoseconds(at now: UInt64, isPastHold: Bool) -> UInt64 {
     let (count, size) = (waiting.first?.batches.transactionCount ?? 0, askedSizeBytes)
     if let last = lastProposal, isPastHold || size != nil {
       gathering.noteWrite(count: last.count, sizeBytes: last.sizeBytes, behind: count, from: last.time, to: now)
@@ -154,9 +156,10 @@ struct CommitQueue: Sendable {
   }
 
   /// Whether a group that waits for more commits need not any longer.
-  var isGathered: Bool {
+  package var isGathered: Bool {
     guard lastProposal == nil, let first = waiting.first else { return false }
-    return waiting.count > 1 || gathering.isComplete(first.batches.transactionCount)
+    return waiting.count > 1 || first.batches.count > Gathering.largestSizeBytes
+      || gathering.isComplete(first.batches.transactionCount)
   }
 
   /// Its record is built.

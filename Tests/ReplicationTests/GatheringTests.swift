@@ -107,6 +107,34 @@ private final class HandClock: Clock {
   }
 
   /// With a clock that stands still, a group waits until something else ends that.
+  @Test(arguments: ["complete", "large", "late"]) func aGroupOfAClusterWaitsUntilItIs(_ end: String) {
+    var (queue, version, now) = (CommitQueue(), Version(1), UInt64(1_000_000))
+    queue.open(next: version)
+    func commit(sizeBytes: Int = 16) {
+      [UInt8](repeating: 0, count: sizeBytes).withUnsafeBytes {
+        queue.append($0, version: version, limitBytes: 1 << 20)
+      }
+      _ = queue.ask(version)
+      version = version.advanced(by: 1)
+    }
+    // Three are answered together.
+    for _ in 0..<3 { commit() }
+    #expect(queue.waitNanoseconds(at: now, isPastHold: true) == 0 && queue.takeAsked(at: now) != nil)
+    now += 200_000
+    #expect(queue.waitNanoseconds(at: now, isPastHold: true) == 0)
+    commit()
+    let wait = queue.waitNanoseconds(at: now, isPastHold: true)
+    #expect(wait > 0 && !queue.isGathered)
+    switch end {
+    case "complete": for _ in 0..<2 { commit() }
+    case "large": commit(sizeBytes: Gathering.largestSizeBytes)
+    default: now += wait
+    }
+    // Who ends the wait before its time has to say so.
+    #expect(queue.isGathered == (end != "late"))
+    #expect(queue.waitNanoseconds(at: now, isPastHold: true) == 0)
+  }
+
   @Test func aGroupWaitsUntilItIsCompleteUrgentOrLate() throws {
     let log = try Log.open("/db", disk: SimulatedDisk(seed: 1), options: smallLog())
     let (clock, deliveries, told) = (HandClock(), Deliveries(), FutexWord())
