@@ -414,6 +414,8 @@ class RowSource {
     while passed < count, try next() { passed += 1 }
     return passed
   }
+  /// Before `open`: no more than so many rows will be taken or passed over.
+  func limit(to rows: Int) {}
   /// What it keeps from one `open` to the next is no longer true: the row around is another one.
   func renew() {}
   /// Lets go of cursors and memory. The source can be opened again.

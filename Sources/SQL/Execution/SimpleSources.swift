@@ -165,6 +165,7 @@ final class ProjectSource: EvaluatingSource {
     expressions = try state.compile(items.map(\.expression))
     super.init(state)
   }
+  override func limit(to rows: Int) { input.limit(to: rows) }
   override func open() throws(SQLError) {
     refresh()
     try input.open()
@@ -222,7 +223,10 @@ final class LimitSource: EvaluatingSource {
     remaining = unsafe try Self.number(count, "LIMIT", frame, &context) ?? .max
     passing = unsafe try Self.number(offset, "OFFSET", frame, &context) ?? 0
     last = []
-    if remaining > 0 { try input.open() }
+    guard remaining > 0 else { return }
+    let (all, isEndless) = remaining.addingReportingOverflow(passing)
+    input.limit(to: withTies || isEndless ? .max : Int(all))
+    try input.open()
   }
 
   override func next() throws(SQLError) -> Bool {

@@ -47,6 +47,19 @@ final class SortLayout {
     return 0
   }
 
+  /// How the frame's row compares with a kept one by the keys from `first` on, and which of them decides.
+  @inline(__always)
+  func compare(
+    _ frame: Frame, _ store: RowStore, _ row: Int, from first: Int = 0, _ context: inout EvaluationContext
+  ) throws(SQLError) -> (result: Int, key: Int) {
+    for key in first..<orders.count {
+      let value = unsafe try expressions.value(key, frame, &context)
+      let result = orders[key].compare(value, store.value(row, columns[key]))
+      if result != 0 { return (result, key) }
+    }
+    return (0, orders.count)
+  }
+
   /// A file for sorted runs of rows like those of `store`.
   func runs(of store: RowStore, _ state: ExecutionState) throws(SQLError) -> SpilledRuns {
     try SpilledRuns(state.services.temporaryFile(), orders, columns: columns, width: store.width)
@@ -63,7 +76,13 @@ final class SortLayout {
 /// An input that is in the order of the first keys is sorted part by part: each ends where those keys change, and is given
 /// before the next is read. The first row of the next part waits meanwhile, and goes back into the frame, where the input may
 /// look for it.
+///
+/// Under a LIMIT, a part that grows to several times the rows that are still wanted is cut down to those. From then on it takes
+/// only rows that come before the last of them.
 final class SortSource: EvaluatingSource {
+  /// Fewer are not worth a sort of their own.
+  private static let leastRowsCutOff = 256
+
   private let input: RowSource
   private let layout: SortLayout
   private let saved: [FrameSlot]
@@ -78,6 +97,7 @@ final class SortSource: EvaluatingSource {
   private var isFilled = false
   private var isOver = false
   private var sortedCount = 0
+  private var limit = Int.max
   /// Parts are not ended before they have so many rows: sorting some small groups together costs no more. The first ones are
   /// short, since a LIMIT may want no others.
   private var leastRows: Int { min(32, 1 + sortedCount / 4) }
@@ -94,6 +114,8 @@ final class SortSource: EvaluatingSource {
     inputRow = presorted > 0 ? InputRow(state.frame, saved) : nil
     super.init(state)
   }
+  override func limit(to rows: Int) { limit = rows }
+
   override func open() throws(SQLError) {
     beginSorting()
     try input.open()
@@ -116,11 +138,19 @@ final class SortSource: EvaluatingSource {
       move(0, of: waiting, to: store)
     }
     isOver = true
+    let wanted = max(1, limit - sortedCount)
+    var isCut = false
     while try input.next() {
       arena.reset()
+      if isCut, case let last = unsafe try layout.compare(frame, store, wanted - 1, &context), last.result >= 0 {
+        // All that follow are too late as well.
+        if last.key < presorted { break }
+        try tick()
+        continue
+      }
       unsafe try layout.append(store, frame, saved, &context)
       try tick()
-      if presorted > 0, store.count > leastRows, beginsPart() {
+      if presorted > 0, !isCut, store.count > leastRows, beginsPart() {
         waiting.removeAll()
         move(store.count - 1, of: store, to: waiting)
         store.dropLast()
@@ -130,7 +160,14 @@ final class SortSource: EvaluatingSource {
       }
       guard store.isCheckDue else { continue }
       try state.services.checkInterrupt()
-      if store.isOverLimit { try spill() }
+      let isFull = store.isOverLimit
+      if isFull ? store.count / 2 >= wanted : (store.count - Self.leastRowsCutOff) / 4 >= wanted {
+        try cut(to: wanted)
+        isCut = true
+      } else if isFull {
+        try spill()
+        isCut = false
+      }
     }
     if isOver { finish(input) }
     if runs == nil {
@@ -156,6 +193,14 @@ final class SortSource: EvaluatingSource {
   private func move(_ row: Int, of source: RowStore, to target: RowStore) {
     let place = target.addRow()
     for column in 0..<source.width { target.set(place, column, source.value(row, column)) }
+  }
+
+  /// Keeps the first rows, in their order.
+  private func cut(to count: Int) throws(SQLError) {
+    let kept = RowStore(width: store.width, limitBytes: .max)
+    for row in try layout.sorted(store).prefix(count) { move(Int(row), of: store, to: kept) }
+    store.removeAll()
+    for row in 0..<count { move(row, of: kept, to: store) }
   }
 
   private func spill() throws(SQLError) {

@@ -164,6 +164,7 @@ final class InstrumentedSource: RowSource {
     rows += Int(passed)
     return passed
   }
+  override func limit(to rows: Int) { inner.limit(to: rows) }
   override func renew() { inner.renew() }
   override func close() { inner.close() }
   override var told: [String] { inner.told }

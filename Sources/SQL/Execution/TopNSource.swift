@@ -105,12 +105,7 @@ final class TopNSource: EvaluatingSource {
 
   /// Whether the frame's row comes before a kept one that has the same first key.
   private func isBefore(byLaterKeys row: Int) throws(SQLError) -> Bool {
-    for index in 1..<layout.orders.count {
-      let value = unsafe try layout.expressions.value(index, frame, &context)
-      let result = layout.orders[index].compare(value, store.value(row, layout.columns[index]))
-      if result != 0 { return result < 0 }
-    }
-    return false
+    unsafe try layout.compare(frame, store, row, from: 1, &context).result < 0
   }
 
   private func sortHeap() throws(SQLError) { try heap.sortUnlessStopped { isAfter($1, $0) } }

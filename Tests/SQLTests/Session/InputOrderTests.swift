@@ -82,6 +82,33 @@ import Testing
     #expect(empty.last == "0 | NULL | NULL")
   }
 
+  /// Two rows, then thousands that are equal in the first key, as the done tasks behind the open ones are.
+  @Test(
+    arguments: ["64kB", "4MB"], ["note, id", "id DESC", "id * 7919 % 1009, id", "id % 3 DESC, note, id DESC", "id % 2"])
+  func ofLargeGroupsOnlyWhatIsWantedIsKept(_ memory: String, _ rest: String) throws {
+    let test = try TestSQL()
+    let session = test.session()
+    let made = session.lines(
+      """
+      CREATE TABLE task (id int PRIMARY KEY, state int, note text);
+      INSERT INTO task SELECT i, CASE WHEN i <= 2 THEN 0 WHEN i <= 6000 THEN 1 WHEN i <= 9000 THEN 2 ELSE i END,
+        repeat(md5(i::text), 1 + i % 4) FROM generate_series(1, 20000) i;
+      CREATE INDEX ON task (state); ANALYZE; SET work_mem = '\(memory)'
+      """)
+    #expect(made.allSatisfy { !$0.hasPrefix("ERROR") }, "\(made)")
+    let query = "SELECT id, state, note FROM task ORDER BY state, \(rest)"
+    // Sorting keeps equal rows as they came, so one order has one answer.
+    let all = session.lines(query).dropFirst()
+    for (count, offset) in [(1, 0), (2, 0), (3, 0), (20, 0), (5, 60), (300, 0), (1500, 0), (20, 5990), (7, 8995)] {
+      let page = session.lines("\(query) LIMIT \(count) OFFSET \(offset)").dropFirst()
+      #expect(page.elementsEqual(all.dropFirst(offset).prefix(count)), "\(count) behind \(offset)")
+    }
+    func plan(_ tail: String) -> String { session.lines("EXPLAIN ANALYZE \(query) \(tail)").joined(separator: "\n") }
+    #expect(plan("LIMIT 20").contains("Incremental Sort") && !plan("LIMIT 20").contains("Disk"), "\(plan("LIMIT 20"))")
+    let ties = session.lines("SELECT id FROM task ORDER BY state, id % 2 FETCH FIRST 3 ROWS WITH TIES")
+    #expect(ties.count == 1 + 2 + 2999)
+  }
+
   @Test func onlyWhatIsWantedIsRead() throws {
     let (test, session) = try filled(7)
     defer { withExtendedLifetime(test) {} }
