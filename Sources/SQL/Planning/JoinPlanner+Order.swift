@@ -112,13 +112,21 @@ extension JoinPlanner {
       planner.leadsLeft -= 1
       guard planner.leadsLeft >= 0 else { return bases[relation] }
     }
+    // Where no order is wanted it is read in its own, and the rows that the others refuse may all come first.
+    let lying = keys.isEmpty ? joinedKeys(of: relation) : keys
     let node = planner.plan(
-      leaf.plan, needed: needed, filters: leaf.filters + planner.bounds(of: keys, relation, in: cluster), wanted: keys,
+      leaf.plan, needed: needed, filters: leaf.filters + planner.bounds(of: lying, relation, in: cluster), wanted: keys,
       limit: taken.map { max(1, $0 * bases[relation].rows) })
     guard taken ?? 1 < 1, !keys.isEmpty, Planner.shared(node.order, keys) == 0, toBeat > Planner.Cost.leastRows,
       canSort(by: keys, needed), isRepeatable
     else { return node }
     return planner.sorted(node, keys, saved: leaf.slots.intersection(needed))
+  }
+
+  /// The columns by which a table is joined with others.
+  private func joinedKeys(of relation: Int) -> [SortKey] {
+    guard cluster.leaves[relation].plan.scannedTable != nil else { return [] }
+    return cluster.classes.flatMap(\.members).filter { $0.leaf == relation }.map { SortKey($0.column) }
   }
 
   private func canSort(by keys: [SortKey], _ needed: SlotSet) -> Bool {

@@ -108,7 +108,7 @@ final class JoinPlanner {
         !condition.rejectsNulls(leaf.slots)
       else { return own }
       // It asks for the rows without a partner.
-      let (covered, matches) = partners(leaf, bases[index])
+      let (covered, matches, _) = partners(leaf, bases[index])
       let alone = (1 - covered * min(1, matches)) / max(1, covered * matches)
       return max(alone + (1 - alone) * own, 0.01)
     }
@@ -175,18 +175,20 @@ final class JoinPlanner {
 
   /// What an outer, semi or anti join makes of the rows of its left side.
   private func factor(_ leaf: JoinLeaf, _ base: PlanNode) -> Double {
-    let (covered, matches) = partners(leaf, base)
+    let (covered, matches, byOneKey) = partners(leaf, base)
     switch leaf.kind {
-    case .semi: return max(0.001, covered * min(1, matches))
+    // Keys and conditions may go together. But three keys find three rows, however large the table is.
+    case .semi: return max(min(0.001, byOneKey), covered * min(1, matches))
     // What is joined or computed may have far fewer keys than rows.
     case .anti: return max(leaf.plan.scannedTable == nil ? 0.3 : 0.05, 1 - covered * min(1, matches))
     default: return max(1, covered * matches)
     }
   }
 
-  /// The fraction of the left side's rows whose keys such a join finds, and how many partners each of those has.
-  private func partners(_ leaf: JoinLeaf, _ base: PlanNode) -> (covered: Double, matches: Double) {
-    var covered = 1.0
+  /// The fraction of the left side's rows whose keys such a join finds, and how many partners each of those has; and the fraction
+  /// that the most selective of the keys would leave by itself.
+  private func partners(_ leaf: JoinLeaf, _ base: PlanNode) -> (covered: Double, matches: Double, byOneKey: Double) {
+    var (covered, byOneKey) = (1.0, 1.0)
     var partners = max(base.rows, 0.001)
     var others: [TypedExpression] = []
     for part in leaf.on {
@@ -195,16 +197,19 @@ final class JoinPlanner {
         continue
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
-      let kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
+      var kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
+      if leaf.kind != .left, kept > 1 { kept = min(kept, planner.valuesLeft(to: inner, by: leaf)) }
       if let asked = distinctValues(outer) {
         covered *= min(1, kept / max(asked, 1))
+        byOneKey = min(byOneKey, max(kept, 1) / max(asked, 1))
       } else {
         let rows = single(cluster.relations(planner.slots(outer))).map { bases[$0].rows } ?? 1
         covered *= min(0.5, kept / max(1, min(rows, 200)))
       }
       partners /= max(kept, 1)
     }
-    return (covered, max(partners, leaf.on.count > others.count ? 1 : 0) * planner.selectivity(together: others))
+    let matches = max(partners, leaf.on.count > others.count ? 1 : 0) * planner.selectivity(together: others)
+    return (covered, matches, byOneKey)
   }
 
   // MARK: The whole
@@ -457,8 +462,10 @@ final class JoinPlanner {
   func merged(_ a: Part, with relation: Int, _ join: Join, limit: Double?) -> PlanNode? {
     let (leaf, base) = (cluster.leaves[relation], bases[relation])
     guard !leaf.isLateral, let plan = mergePlan(a, part(relation, base), join),
+      case let sorted = plan.keys.map(\.right),
       let right = planner.replanned(
-        leaf.plan, in: plan.keys.map(\.right), needed: cluster.needed(behind: bit(relation)), filters: leaf.filters,
+        leaf.plan, in: sorted, needed: cluster.needed(behind: bit(relation)),
+        filters: leaf.filters + planner.bounds(of: sorted, relation, in: cluster),
         limit: limit.map { $0 * base.rows / max(join.rows, 1) })
     else { return nil }
     var node = planner.mergeJoin(plan, a.node, right, rows: join.rows)
