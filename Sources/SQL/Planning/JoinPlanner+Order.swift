@@ -113,9 +113,12 @@ extension JoinPlanner {
       guard planner.leadsLeft >= 0 else { return bases[relation] }
     }
     // Where no order is wanted it is read in its own, and the rows that the others refuse may all come first.
-    let lying = keys.isEmpty ? joinedKeys(of: relation) : keys
+    let bounds =
+      keys.isEmpty
+      ? planner.harmlessBounds(of: joinedKeys(of: relation), relation, in: cluster)
+      : planner.bounds(of: keys, relation, in: cluster)
     let node = planner.plan(
-      leaf.plan, needed: needed, filters: leaf.filters + planner.bounds(of: lying, relation, in: cluster), wanted: keys,
+      leaf.plan, needed: needed, filters: leaf.filters + bounds, wanted: keys,
       limit: taken.map { max(1, $0 * bases[relation].rows) })
     guard taken ?? 1 < 1, !keys.isEmpty, Planner.shared(node.order, keys) == 0, toBeat > Planner.Cost.leastRows,
       canSort(by: keys, needed), isRepeatable

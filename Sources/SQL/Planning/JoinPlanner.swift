@@ -198,7 +198,11 @@ final class JoinPlanner {
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
       var kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
-      if leaf.kind != .left, kept > 1 { kept = min(kept, planner.valuesLeft(to: inner, by: leaf)) }
+      if leaf.kind != .left, kept > 1, case let few = planner.valuesLeft(to: inner, by: leaf), few < kept {
+        // Keys that are frequent on one side, as a large tenant's, are likely so on the other: they count as several.
+        let asAverage = planner.isKey(outer.withoutRelabel) ? 0 : base.rows / (planner.peers(in: inner) ?? 1)
+        kept = min(kept, max(few, asAverage))
+      }
       if let asked = distinctValues(outer) {
         covered *= min(1, kept / max(asked, 1))
         byOneKey = min(byOneKey, max(kept, 1) / max(asked, 1))
@@ -465,7 +469,7 @@ final class JoinPlanner {
       case let sorted = plan.keys.map(\.right),
       let right = planner.replanned(
         leaf.plan, in: sorted, needed: cluster.needed(behind: bit(relation)),
-        filters: leaf.filters + planner.bounds(of: sorted, relation, in: cluster),
+        filters: leaf.filters + planner.harmlessBounds(of: sorted, relation, in: cluster),
         limit: limit.map { $0 * base.rows / max(join.rows, 1) })
     else { return nil }
     var node = planner.mergeJoin(plan, a.node, right, rows: join.rows)

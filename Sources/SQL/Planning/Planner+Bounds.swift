@@ -4,7 +4,8 @@ internal import Values
 // Else a late page would pass all before it. The conditions are still tested where they are written.
 
 extension Planner {
-  /// What conditions on other relations say of the keys by which one relation is read.
+  /// What conditions on other relations say of the keys by which one relation is read. They may read a row around the query, so
+  /// what is read within them is not steady.
   func bounds(of keys: [SortKey], _ relation: Int, in cluster: JoinCluster) -> [TypedExpression] {
     let (leaf, read) = (cluster.leaves[relation], slots(keys.map(\.expression)))
     guard cluster.classes.contains(where: { !slots($0.members.map(\.column)).isDisjoint(with: read) }) else {
@@ -43,6 +44,11 @@ extension Planner {
     }
     if found.isEmpty, let present = presence(of: keys, relation, in: cluster) { found.append(present) }
     return found.filter { !mustStop(after: leaf.filters.count) && !leaf.filters.has($0) }
+  }
+
+  /// Those that cannot fail: where they are written, other conditions may keep them from being computed.
+  func harmlessBounds(of keys: [SortKey], _ relation: Int, in cluster: JoinCluster) -> [TypedExpression] {
+    bounds(of: keys, relation, in: cluster).filter { !$0.mayFail }
   }
 
   /// That the first key is not null, where nulls would come first and have no partner.

@@ -15,6 +15,8 @@ import Testing
       CREATE TABLE line (id int PRIMARY KEY, item int);
       INSERT INTO item SELECT i, 'c' || i % 100 FROM generate_series(1, 200) i;
       INSERT INTO line SELECT i, 1 + i % 200 FROM generate_series(1, 40000) i;
+      CREATE TABLE member (id int PRIMARY KEY, tenant int);
+      INSERT INTO member SELECT i, CASE WHEN i % 2 = 0 THEN 0 ELSE i % 200 END FROM generate_series(1, 4000) i;
       CREATE INDEX ON line (item); ANALYZE
       """)
   }
@@ -27,6 +29,7 @@ import Testing
     "item t WHERE NOT EXISTS (SELECT FROM line l JOIN item i ON i.id = l.item WHERE i.code = 'c7' AND l.item = t.id)",
     "item WHERE id IN (SELECT l.item FROM line l JOIN item i ON i.id = l.id WHERE i.id <= 150)",
     "line WHERE id IN (SELECT id * 1 FROM item WHERE code = 'c7')",
+    "member WHERE tenant IN (SELECT tenant FROM member WHERE tenant IN (0, 3))",
   ])
   func estimatesAreNearTheRows(_ rows: String) throws {
     let plan = session.lines("EXPLAIN ANALYZE SELECT * FROM \(rows)").joined(separator: "\n")

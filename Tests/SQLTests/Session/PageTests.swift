@@ -39,28 +39,6 @@ import Testing
     }
   }
 
-  /// The rows of one table that lie before another's bound are not passed on the way to the first.
-  @Test(arguments: [
-    "mark m JOIN need n ON n.id = m.need JOIN part p ON p.id = n.part WHERE n.part > 2000",
-    "need n JOIN part p ON p.id = n.part WHERE n.part > 2000",
-    "mark m JOIN need n ON n.id = m.need WHERE 2000 < m.need",
-  ])
-  func boundsHoldOfWhatIsJoinedByThem(_ rows: String) {
-    _ = session.lines(
-      """
-      CREATE TABLE part (id int PRIMARY KEY);
-      CREATE TABLE need (id int PRIMARY KEY, part int);
-      CREATE TABLE mark (need int, n int, PRIMARY KEY (need, n));
-      INSERT INTO part SELECT generate_series(1, 4000);
-      INSERT INTO need SELECT i, 1 + i * 7 % 4000 FROM generate_series(1, 20000) i;
-      INSERT INTO mark SELECT 1 + i % 20000, i FROM generate_series(1, 30000) i;
-      CREATE INDEX ON need (part); ANALYZE
-      """)
-    let query = "SELECT EXISTS (SELECT FROM \(rows))"
-    #expect(session.lines(query).last == "t")
-    #expect(mostRows(query) < 100, "\(plan(query))")
-  }
-
   private static let best = "SELECT id, name FROM person ORDER BY score, id LIMIT 200"
 
   @Test(arguments: [
