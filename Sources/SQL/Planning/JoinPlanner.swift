@@ -177,7 +177,7 @@ final class JoinPlanner {
   private func factor(_ leaf: JoinLeaf, _ base: PlanNode) -> Double {
     let (covered, matches, byOneKey) = partners(leaf, base)
     switch leaf.kind {
-    // Keys and conditions may go together. But three keys find three rows, however large the table is.
+    // Keys and conditions may go together. But three values of a unique column are three rows, however large the table is.
     case .semi: return max(min(0.001, byOneKey), covered * min(1, matches))
     // What is joined or computed may have far fewer keys than rows.
     case .anti: return max(leaf.plan.scannedTable == nil ? 0.3 : 0.05, 1 - covered * min(1, matches))
@@ -186,7 +186,7 @@ final class JoinPlanner {
   }
 
   /// The fraction of the left side's rows whose keys such a join finds, and how many partners each of those has; and the fraction
-  /// that the most selective of the keys would leave by itself.
+  /// that a unique column of the left side would leave by itself.
   private func partners(_ leaf: JoinLeaf, _ base: PlanNode) -> (covered: Double, matches: Double, byOneKey: Double) {
     var (covered, byOneKey) = (1.0, 1.0)
     var partners = max(base.rows, 0.001)
@@ -198,14 +198,12 @@ final class JoinPlanner {
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
       var kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
-      if leaf.kind != .left, kept > 1, case let few = planner.valuesLeft(to: inner, by: leaf), few < kept {
-        // Keys that are frequent on one side, as a large tenant's, are likely so on the other: they count as several.
-        let asAverage = planner.isKey(outer.withoutRelabel) ? 0 : base.rows / (planner.peers(in: inner) ?? 1)
-        kept = min(kept, max(few, asAverage))
-      }
+      // In any other column a few values, as a large tenant's, may be those of most rows.
+      let isUnique = leaf.kind != .left && planner.isKey(outer.withoutRelabel)
+      if isUnique, kept > 1 { kept = min(kept, planner.valuesLeft(to: inner, by: leaf)) }
       if let asked = distinctValues(outer) {
         covered *= min(1, kept / max(asked, 1))
-        byOneKey = min(byOneKey, max(kept, 1) / max(asked, 1))
+        if isUnique { byOneKey = min(byOneKey, max(kept, 1) / max(asked, 1)) }
       } else {
         let rows = single(cluster.relations(planner.slots(outer))).map { bases[$0].rows } ?? 1
         covered *= min(0.5, kept / max(1, min(rows, 200)))
