@@ -150,10 +150,8 @@ final class BlockingClient {
     let code = withUnsafePointer(to: &address) {
       $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(socket, $0, 16) }
     }
-    guard code == 0 else {
-      close(socket)
-      throw ServerError("cannot connect")
-    }
+    // `deinit` runs all the same, and closes the socket.
+    guard code == 0 else { throw ServerError("cannot connect") }
     var limit = timeval(tv_sec: 20, tv_usec: 0)
     setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
     var pen = WireBuffer()
@@ -168,12 +166,12 @@ final class BlockingClient {
     _ = try receive()
   }
 
-  deinit { if !hasLeft { close(socket) } }
+  deinit { leave() }
   private var hasLeft = false
 
   /// Closes the socket, whatever runs.
   func leave() {
-    close(socket)
+    if !hasLeft { close(socket) }
     hasLeft = true
   }
 
