@@ -457,7 +457,18 @@ final class JoinPlanner {
       }), case let keys = planner.keyCounts(plan, a.node, b.node), 2 * keys.left >= keys.right,
       join.kind.givesLoneLeftRows || 2 * keys.right >= keys.left
     else { return nil }
-    return planner.mergeJoin(plan, a.node, b.node, rows: join.rows)
+    return planner.mergeJoin(
+      plan, bounded(a, plan.keys.map(\.left)), bounded(b, plan.keys.map(\.right)), rows: join.rows)
+  }
+
+  /// A table in the same order, without the rows that lie beyond the bounds which other relations have for these keys.
+  private func bounded(_ side: Part, _ keys: [SortKey]) -> PlanNode {
+    guard let relation = side.leaf, case let leaf = cluster.leaves[relation], leaf.plan.scannedTable != nil,
+      case let bounds = planner.harmlessBounds(of: keys, relation, in: cluster), !bounds.isEmpty
+    else { return side.node }
+    let node = planner.plan(
+      leaf.plan, needed: cluster.needed(behind: side.set), filters: leaf.filters + bounds, wanted: side.node.order)
+    return node.cost < side.node.cost && Planner.satisfies(node.order, side.node.order) ? node : side.node
   }
 
   /// With a relation that is read, or sorted, in the order of `a`.

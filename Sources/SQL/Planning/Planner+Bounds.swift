@@ -46,9 +46,11 @@ extension Planner {
     return found.filter { !mustStop(after: leaf.filters.count) && !leaf.filters.has($0) }
   }
 
-  /// Those that cannot fail: where they are written, other conditions may keep them from being computed.
+  /// Those that are steady, and cannot fail: where they are written, other conditions may keep them from being computed.
   func harmlessBounds(of keys: [SortKey], _ relation: Int, in cluster: JoinCluster) -> [TypedExpression] {
-    bounds(of: keys, relation, in: cluster).filter { !$0.mayFail }
+    bounds(of: keys, relation, in: cluster).filter {
+      !$0.mayFail && slots($0).isSubset(of: cluster.leaves[relation].slots)
+    }
   }
 
   /// That the first key is not null, where nulls would come first and have no partner.

@@ -34,6 +34,17 @@ import Testing
     #expect(most < 100, "\(plan)")
   }
 
+  /// What is computed passes no bound.
+  @Test(
+    arguments: ["$ > 2000", "$ <= 3000", "$ BETWEEN 1500 AND 9000", "$ >= 1000 AND $ <> 1500"], ["m.need", "n.id"])
+  func theyChangeNoAnswer(_ condition: String, _ column: String) {
+    let answers = [column, "\(column) + 0"].map { subject in
+      let rows = "mark m JOIN need n ON n.id = m.need WHERE \(condition.replacing("$", with: subject))"
+      return session.lines("SELECT count(*), sum(m.n), sum(n.part) FROM \(rows)")
+    }
+    #expect(answers[0] == answers[1] && !answers[0][0].hasPrefix("ERROR"), "\(answers)")
+  }
+
   @Test func oneThatMayFailStaysWhereItIsWritten() {
     let rows = "need n JOIN mark m ON m.need = n.id WHERE n.part < x AND n.id > 100 / x AND m.n = 0"
     #expect(session.lines("SELECT EXISTS (SELECT FROM \(rows)) FROM (VALUES (0), (0)) v (x)").last == "f")
