@@ -7,8 +7,8 @@ internal import Synchronization
 
 /// Transactions that become one record, and those who wait for them.
 ///
-/// `@unchecked Sendable`: batches are changed under `commits`' lock until the group is taken; `outcome` and the callbacks
-/// are guarded by a lock of their own.
+/// `@unchecked Sendable`: batches are changed under `commits`' lock until the group is taken; `isAsked`, `slot` and `chain` are
+/// touched only by `CommitQueue`, under that lock; `outcome` and the callbacks are guarded by a lock of their own.
 package final class ReplicatedGroup: @unchecked Sendable {
   typealias Outcome = Result<Void, CommitError>
   typealias Callback = @Sendable (Outcome) -> Void

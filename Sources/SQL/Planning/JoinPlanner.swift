@@ -200,7 +200,7 @@ final class JoinPlanner {
       var kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
       // In any other column a few values, as a large tenant's, may be those of most rows.
       let isUnique = leaf.kind != .left && planner.isKey(outer.withoutRelabel)
-      if isUnique, kept > 1 { kept = min(kept, planner.valuesLeft(to: inner, by: leaf)) }
+      if isUnique, kept > 1 { kept = min(kept, planner.mostValues(of: inner, in: leaf)) }
       if let asked = distinctValues(outer) {
         covered *= min(1, kept / max(asked, 1))
         if isUnique { byOneKey = min(byOneKey, max(kept, 1) / max(asked, 1)) }

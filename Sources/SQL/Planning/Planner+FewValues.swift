@@ -60,7 +60,7 @@ private struct JoinedTables {
 
 extension Planner {
   /// How many different values the conditions within a relation leave one of its columns; infinity where they say nothing of it.
-  func valuesLeft(to column: TypedExpression, by leaf: JoinLeaf) -> Double {
+  func mostValues(of column: TypedExpression, in leaf: JoinLeaf) -> Double {
     guard let slot = column.withoutRelabel.columnSlot else { return .infinity }
     let tables = JoinedTables(leaf)
     guard !tables.conditions.isEmpty, case let equal = tables.equal(to: slot) else { return .infinity }
