@@ -2,6 +2,9 @@ internal import Glibc
 
 /// How many threads of this process can run at once.
 package enum Processors {
+  /// The machine's processors.
+  package static var online: Int { sysconf(Int32(_SC_NPROCESSORS_ONLN)) }
+
   /// The machine's processors, as far as the process may run on them and its control group has time for them.
   package static func available() -> Int {
     let quotas = ControlGroup.folders(of: "cpu").flatMap { folder in
@@ -10,8 +13,7 @@ package enum Processors {
         ControlGroup.text(folder + "/cpu.cfs_quota_us") + ControlGroup.text(folder + "/cpu.cfs_period_us"),
       ]
     }
-    return available(
-      online: sysconf(Int32(_SC_NPROCESSORS_ONLN)), status: ControlGroup.text("/proc/self/status"), quotas: quotas)
+    return available(online: online, status: ControlGroup.text("/proc/self/status"), quotas: quotas)
   }
 
   /// - Parameters:

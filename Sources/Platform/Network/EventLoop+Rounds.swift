@@ -30,6 +30,7 @@ extension EventLoop {
     guard let thread = LoopThread.current, let loop = thread.loop else { return body() }
     thread.holdingEvents = thread.handledEvents &- thread.lastHoldingEvent <= 1 ? thread.holdingEvents &+ 1 : 1
     thread.lastHoldingEvent = thread.handledEvents
+    thread.hasHeld = true
     loop.held.withLock { held in
       if held.isEmpty {
         loop.heldUntil.store(synod_boot_nanoseconds() &+ holdNanoseconds, ordering: .relaxed)

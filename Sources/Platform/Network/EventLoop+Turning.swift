@@ -17,7 +17,7 @@ extension EventLoop {
         let event = unsafe events[nextEvent]
         nextEvent &+= 1
         // The waker's count is never read: it is watched for its edges, and has one whenever it is raised.
-        if event.token != Self.wakerToken, let source = source(event.token) {
+        if event.token != Self.wakerToken, let source = source(event.token), !sendsOn(source) {
           thread.handledEvents &+= 1
           guard dispatch(source, event.events, thread), runDueHeld(thread) else { return false }
         }
@@ -193,6 +193,8 @@ extension EventLoop {
     // A line within the process works for another source.
     if (source as? StreamConnection)?.isLineEnd != true { solo.note(source.token) }
     thread.isAlone = solo.isAlone
+    thread.hasHeld = false
+    let start = beginningOfTurn(all)
     enter(thread)
     source.turn(all, mail, thread)
     guard leave(thread) else {
@@ -200,6 +202,7 @@ extension EventLoop {
       while !thread.afterwards.isEmpty { thread.afterwards.removeFirst()() }
       return false
     }
+    if briefWaitNanoseconds > 0 { noteTurn(of: source, all, since: start, thread) }
     if !mail.isEmpty { source.keepRoom(of: &mail) }
     checkIn(source)
     return thread.afterwards.isEmpty || runAfterwards(thread)
@@ -214,7 +217,7 @@ extension EventLoop {
   private func checkIn(_ source: EventSource) {
     source.isCheckedOut = false
     source.checkedIn()
-    if source.isFinished { forget(source) }
+    if source.isFinished, self.source(source.token) === source { forget(source.token, isGuest: source.loop !== self) }
     if source.wantsTurn || source.pendingEvents != 0 || !source.mail.isEmpty { enqueue(source) }
   }
 
@@ -233,8 +236,11 @@ extension EventLoop {
     case .job(let job): return run({ unsafe job.runSynchronously(on: asUnownedTaskExecutor()) }, thread)
     case .readable(let source): return dispatch(source, synod_poll_in, thread)
     case .wake(let source): return dispatch(source, LoopEvents.woken, thread)
-    case .register(let source): return register(source, thread)
-    case .handBack(let source): checkIn(source)
+    case .register(let source): return register(source, LoopEvents.registered, thread)
+    case .arrive(let source): return register(source, 0, thread)
+    case .handBack(let source):
+      note(.work(nanoseconds: .max), of: source)
+      checkIn(source)
     case .stop: stop()
     }
     return true
@@ -249,7 +255,7 @@ extension EventLoop {
     return table[slot]
   }
 
-  private func register(_ source: EventSource, _ thread: LoopThread) -> Bool {
+  private func register(_ source: EventSource, _ news: UInt32, _ thread: LoopThread) -> Bool {
     let slot = freeSlots.popLast() ?? table.count
     if slot == table.count {
       table.append(nil)
@@ -257,18 +263,19 @@ extension EventLoop {
     }
     table[slot] = source
     liveCount += 1
+    if source.loop !== self { guestCount.wrappingAdd(1, ordering: .relaxed) }
     source.token = UInt64(generations[slot]) << 32 | UInt64(slot)
     let (descriptor, events) = source.registration
     let code = synod_poll_add(poller, descriptor, events | synod_poll_edge, source.token)
-    var first = LoopEvents.registered
+    var first = news
     if code != 0 { first |= LoopEvents.refused }
     if isStopping { first |= LoopEvents.stop }
     return dispatch(source, first, thread)
   }
 
-  private func forget(_ source: EventSource) {
-    let slot = Int(truncatingIfNeeded: source.token & 0xffff_ffff)
-    guard slot < table.count, table[slot] === source else { return }
+  func forget(_ token: UInt64, isGuest: Bool) {
+    if isGuest { guestCount.wrappingSubtract(1, ordering: .relaxed) }
+    let slot = Int(truncatingIfNeeded: token & 0xffff_ffff)
     table[slot] = nil
     generations[slot] &+= 1
     freeSlots.append(slot)

@@ -49,6 +49,7 @@ package final class EventLoop: @unchecked Sendable {
     case wake(EventSource)
     case readable(EventSource)
     case register(EventSource)
+    case arrive(EventSource)
     case handBack(EventSource)
     case stop
   }
@@ -58,6 +59,10 @@ package final class EventLoop: @unchecked Sendable {
   let monitor: LoopMonitor
   /// Its place in the group.
   package let index: Int
+  /// The loop whose guests its connections may become (EventLoop+Guests.swift).
+  let host: EventLoop?
+  /// See `EventLoopGroup.Options.briefWaitNanoseconds`.
+  let briefWaitNanoseconds: UInt64
 
   let poller: Int32
   let waker: Int32
@@ -66,6 +71,9 @@ package final class EventLoop: @unchecked Sendable {
   let connectionCount = Atomic<Int>(0)
   /// How many of those are ends of lines within the process.
   let lineEndCount = Atomic<Int>(0)
+  /// How many of another loop's it turns, and whether it would take more.
+  let guestCount = Atomic<Int>(0)
+  let takesGuests = Atomic(false)
   /// The turner is, or is about to be, in epoll_wait with nothing to do.
   let isSleeping = Atomic(false)
   /// The turner is in epoll_wait: nothing for the monitor to watch.
@@ -96,6 +104,7 @@ package final class EventLoop: @unchecked Sendable {
   var liveCount = 0
   var isStopping = false
   var solo = LoopSolo()
+  var hospitality = Hospitality()
   var answers: AnswerBatch
 
   /// Whether short answers to clients on this machine leave together.
@@ -106,11 +115,13 @@ package final class EventLoop: @unchecked Sendable {
   static let pollNanoseconds: UInt64 = 100_000
   static let wakerToken = UInt64.max
 
-  init(group: EventLoopGroup, index: Int, answerDelayNanoseconds: UInt64) throws(NetworkError) {
+  init(group: EventLoopGroup, index: Int, host: EventLoop?, _ options: EventLoopGroup.Options) throws(NetworkError) {
     self.group = group
     self.index = index
+    self.host = host
+    briefWaitNanoseconds = options.briefWaitNanoseconds
     monitor = group.monitor
-    let answers = AnswerBatch(delayNanoseconds: answerDelayNanoseconds)
+    let answers = AnswerBatch(delayNanoseconds: options.answerDelayNanoseconds)
     batchesAnswers = answers.isUsable
     self.answers = answers
     poller = synod_poll_create()
@@ -141,6 +152,9 @@ package final class EventLoop: @unchecked Sendable {
 
   /// Its connections from outside. A line within the process works for one of those, or is kept for later.
   var clientCount: Int { connectionCount.load(ordering: .relaxed) - lineEndCount.load(ordering: .relaxed) }
+
+  /// Whether a long handler may keep another connection waiting.
+  var isShared: Bool { connectionCount.load(ordering: .relaxed) + guestCount.load(ordering: .relaxed) > 1 }
 
   var currentWord: UInt64 { word.load(ordering: .acquiring) }
 
@@ -206,6 +220,17 @@ package final class EventLoop: @unchecked Sendable {
   func post(_ item: Item) {
     inbox.withLock { $0.append(item) }
     rouse()
+  }
+
+  /// False: `source` has gone to another loop.
+  func post(_ item: Item, for source: EventSource) -> Bool {
+    let isHere = inbox.withLock { inbox in
+      guard source.turningLoop === self else { return false }
+      inbox.append(item)
+      return true
+    }
+    if isHere { rouse() }
+    return isHere
   }
 
   /// Ends the turner's sleep, if it sleeps.

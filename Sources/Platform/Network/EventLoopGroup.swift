@@ -20,6 +20,9 @@ package final class EventLoopGroup: Sendable {
     package var watchesOnRequest: Bool
     /// How long an answer may wait to leave with others (`AnswerBatch`), and then for the handler that runs. 0: not at all.
     package var answerDelayNanoseconds: UInt64 = 0
+    /// Connections from this machine whose turns take no longer and end in `EventLoop.whenAtLeisure` come together on the first
+    /// loop (Hosting.swift). 0: none moves.
+    package var briefWaitNanoseconds: UInt64 = 0
 
     package init(
       loops: Int, maximumThreads: Int = 4096, timeSliceNanoseconds: UInt64 = 2_000_000, watchesOnRequest: Bool = false
@@ -55,7 +58,7 @@ package final class EventLoopGroup: Sendable {
       timeSliceNanoseconds: options.timeSliceNanoseconds, watchesOnRequest: options.watchesOnRequest)
     var made: [EventLoop] = []
     for index in 0..<options.loops {
-      made.append(try EventLoop(group: self, index: index, answerDelayNanoseconds: options.answerDelayNanoseconds))
+      made.append(try EventLoop(group: self, index: index, host: made.first, options))
     }
     loopList.withLock { $0 = made }
     monitor.start(self, made)

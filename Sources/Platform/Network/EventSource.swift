@@ -1,4 +1,5 @@
 internal import CSynod
+internal import Synchronization
 
 /// What a loop turns: a connection, a listener, a stream of signals.
 ///
@@ -16,10 +17,13 @@ internal import CSynod
 /// holder's" only by the thread that has the source checked out; both pass from thread to thread through the loop's word
 /// or its inbox (release, acquire).
 package class EventSource: @unchecked Sendable {
-  /// The loop that turns it, for life.
+  /// The loop that it was given to, for life. That keeps its timers, and turns it unless it is a guest.
   package final let loop: EventLoop
+  /// Its loop's `host` turns it (EventLoop+Guests.swift). Changes under the locks of both inboxes.
+  final let isGuest = Atomic(false)
 
-  // The loop's.
+  // The loop's: of the one that turns it.
+  final var habit = WaitingHabit()
   final var token: UInt64 = 0
   final var isCheckedOut = false
   final var isQueued = false
@@ -33,6 +37,20 @@ package class EventSource: @unchecked Sendable {
   final var isFinished = false
 
   init(loop: EventLoop) { self.loop = loop }
+
+  /// The loop that turns it now; for its holder, that stays so.
+  final var turningLoop: EventLoop { isGuest.load(ordering: .relaxed) ? loop.host ?? loop : loop }
+
+  /// From any thread: gives the loop that turns it an item that concerns it.
+  final func post(_ item: EventLoop.Item) {
+    while !turningLoop.post(item, for: self) {}
+  }
+
+  /// Whether it is of a kind that gains from being a guest.
+  var mayBeGuest: Bool { false }
+
+  /// Whether another loop could go on with it: asked by the turner, while it is idle.
+  var isAtRest: Bool { false }
 
   /// Takes back the array of mail that was read: a connection gets some for each commit.
   final func keepRoom(of read: inout [LoopWork]) {

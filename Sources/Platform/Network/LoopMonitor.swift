@@ -116,7 +116,7 @@ final class LoopMonitor: Sendable {
       if isBusy { busy = min(busy + 1, Self.quietTicks) }
       let before = signal.load()
       if quiet < busy {
-        let isShared = watchesOnRequest || loops.contains { $0.connectionCount.load(ordering: .relaxed) > 1 }
+        let isShared = watchesOnRequest || loops.contains { $0.isShared }
         signal.wait(while: before, timeoutNanoseconds: isShared ? tickNanoseconds : Self.loneTicks * tickNanoseconds)
         continue
       }

@@ -24,6 +24,8 @@ final class LoopThread: @unchecked Sendable {
   var isAlone = false
   /// See `EventLoop.isCrowded`.
   var isCrowded = false
+  /// The handler that runs has left something to be held.
+  var hasHeld = false
   /// The events that it has handled; their count when a handler last left something to be held; how many in a row have.
   var handledEvents = 0
   var lastHoldingEvent = 0
@@ -73,6 +75,13 @@ final class LoopThread: @unchecked Sendable {
 
   func becomeCurrent() { _ = unsafe pthread_setspecific(Self.key, Unmanaged.passUnretained(self).toOpaque()) }
   func resignCurrent() { _ = pthread_setspecific(Self.key, nil) }
+
+  /// Whether an answer of the handler that runs may leave with those of others. One that has lost the loop is in no round: its
+  /// answer would wait for the whole of the next one.
+  var mayWithhold: Bool {
+    guard isCrowded, !isDetached, let loop else { return false }
+    return loop.batchesAnswers && loop.currentWord == word
+  }
 
   /// Gives the loop to another thread, if this one still turns it. Afterwards it does not.
   func handOver() {

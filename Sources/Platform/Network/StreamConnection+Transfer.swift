@@ -105,9 +105,9 @@ extension StreamConnection {
 
   /// `send` for the last that a turn has to say. In a crowded loop a short answer leaves with those of others (`AnswerBatch`).
   package func answer(_ bytes: RawSpan) {
-    // A handler that has lost the loop is in no round: its answer would wait for the whole of the next one.
-    guard mayWithhold, EventLoop.isCrowded, loop.isTurnedByCaller, bytes.byteCount <= Self.largestWithheldSizeBytes,
-      phase == .open, session == nil, !isLineEnd, pending.isEmpty, withheld.isEmpty, !$brokenOutput
+    guard isPeerNear, let thread = LoopThread.current, thread.mayWithhold,
+      bytes.byteCount <= Self.largestWithheldSizeBytes, phase == .open, session == nil, !isLineEnd, pending.isEmpty,
+      withheld.isEmpty, !$brokenOutput
     else { return send(bytes) }
     unsafe bytes.withUnsafeBytes { unsafe withheld.append($0) }
   }
@@ -167,7 +167,7 @@ extension StreamConnection {
     if watchesForRoom {
       watchesForRoom = false
       _ = synod_poll_change(
-        loop.poller, descriptor, synod_poll_in | synod_poll_read_hangup | synod_poll_edge, token)
+        turningLoop.poller, descriptor, synod_poll_in | synod_poll_read_hangup | synod_poll_edge, token)
     }
     if phase == .open && !isWaitingForRoom { handler?.drained(self) }
   }

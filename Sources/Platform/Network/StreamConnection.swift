@@ -62,8 +62,8 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
   var withheld = PendingOutput(keepingBytes: 256)
   /// The loop's: see `AnswerBatch`.
   var isInBatch = false
-  /// Only a peer on this machine takes a processor from the loop when it is answered.
-  let mayWithhold: Bool
+  /// The peer is on this machine: only then it takes a processor from the loop when it is answered.
+  let isPeerNear: Bool
 
   private static let lastIdentifier = Atomic<UInt64>(0)
 
@@ -76,7 +76,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     descriptorLock = Mutex(descriptor)
     phase = isConnected ? .open : .connecting
     peerAddress = peer
-    mayWithhold = loop.batchesAnswers && peer.isLoopback
+    isPeerNear = peer.isLoopback
     self.options = options
     self.makeHandler = makeHandler
     localAddress = Socket.localAddress(descriptor) ?? peer
@@ -94,10 +94,10 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   /// Runs `body` with the connection checked out, after what was asked for before. Runs also when the connection is closed
   /// by then: `isClosed` says so.
-  package func execute(_ body: @escaping @Sendable () -> Void) { loop.post(.mail(self, body)) }
+  package func execute(_ body: @escaping @Sendable () -> Void) { post(.mail(self, body)) }
 
   /// Has the handler's `woken` called. Takes no memory; several calls may become one.
-  package func wake() { loop.post(.wake(self)) }
+  package func wake() { post(.wake(self)) }
 
   /// As `execute`, when so many nanoseconds have passed.
   @discardableResult
@@ -196,12 +196,19 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     if !peerHangup.exchange(true, ordering: .relaxed) { hangupBody.function?() }
   }
 
-  override func checkedIn() { if !withheld.isEmpty && !isInBatch { loop.answers.add(self) } }
+  override func checkedIn() { if !withheld.isEmpty && !isInBatch { turningLoop.answers.add(self) } }
+
+  override var mayBeGuest: Bool { isPeerNear && !isLineEnd }
+
+  override var isAtRest: Bool { phase == .open && !isInBatch && !watchesForRoom }
 
   override func abandon() { abort() }
 
   override func turn(_ events: UInt32, _ mail: [LoopWork], _ thread: LoopThread) {
-    if events & LoopEvents.registered != 0 { begin(events) }
+    if events & LoopEvents.refused != 0 {
+      end(.failed(NetworkError(.other, operation: "watch", address: "\(peerAddress)", reason: "out of memory")))
+    }
+    if events & LoopEvents.registered != 0 { begin() }
     sendWithheld()
     for work in mail {
       sendWithheld()
@@ -220,12 +227,9 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     settle()
   }
 
-  private func begin(_ events: UInt32) {
+  private func begin() {
     handler = makeHandler?(self)
     makeHandler = nil
-    if events & LoopEvents.refused != 0 {
-      return end(.failed(NetworkError(.other, operation: "watch", address: "\(peerAddress)", reason: "out of memory")))
-    }
     if phase == .open { handler?.opened(self) }
   }
 
@@ -261,7 +265,8 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
     if bufferedBytes > 0 && !watchesForRoom && phase != .connecting {
       watchesForRoom = true
       _ = synod_poll_change(
-        loop.poller, descriptor, synod_poll_in | synod_poll_read_hangup | synod_poll_out | synod_poll_edge, token)
+        turningLoop.poller, descriptor, synod_poll_in | synod_poll_read_hangup | synod_poll_out | synod_poll_edge,
+        token)
     }
     wantsTurn = (canRead && mayRead) || (!earlyInput.isEmpty && phase == .open)
   }

@@ -1,0 +1,59 @@
+// Which connections come together on one loop, as values; EventLoop+Guests.swift moves them.
+//
+// Clients that do nothing but commit wait for the same write. On two loops they keep two threads waking each other and the log's,
+// on processors that they need themselves. One loop knows when all are there, and may write by itself. That pays while their
+// statements take about as long as the sockets do, and the loop has little else to do (docs/performance.md).
+
+/// What a connection's turn came to.
+package enum TurnOutcome: Equatable, Sendable {
+  /// It took a moment, and left the connection waiting for something that is held (`EventLoop.whenAtLeisure`).
+  case briefWait
+  case work(nanoseconds: UInt64)
+
+  /// - Parameter isCrowded: a loop that is not has just slept, and takes twice as long for the same.
+  package init(waits: Bool, nanoseconds: UInt64, briefNanoseconds: UInt64, isCrowded: Bool) {
+    let isBrief = (isCrowded ? nanoseconds : nanoseconds / 2) <= briefNanoseconds
+    self = waits && isBrief ? .briefWait : .work(nanoseconds: nanoseconds)
+  }
+}
+
+/// Whether more than two in three of a connection's turns are brief waits.
+package struct WaitingHabit {
+  package static var formingTurns: Int8 { 16 }
+
+  package private(set) var isFormed = false
+  private var score: Int8 = 0
+
+  package init() {}
+
+  package mutating func note(_ outcome: TurnOutcome) {
+    score = outcome == .briefWait ? min(score + 1, Self.formingTurns) : max(score - 2, 0)
+    if score == 0 || score == Self.formingTurns { isFormed = score > 0 }
+  }
+}
+
+/// Whether a loop takes guests: while brief waits earn it more than its other work takes.
+package struct Hospitality {
+  /// About what a brief wait takes with its answer, so that other work may have half of the loop's time.
+  package static var earnedNanoseconds: UInt64 { 16_000 }
+  /// It opens with so much, and no one turn costs more: it loses the loop by then.
+  package static var openingNanoseconds: UInt64 { 2_000_000 }
+  /// Enough for some turns whose thread lost its processor.
+  private static var mostNanoseconds: UInt64 { 8_000_000 }
+
+  package private(set) var isOpen = false
+  private var creditNanoseconds: UInt64 = 0
+
+  package init() {}
+
+  /// Without credit no work costs anything, so its time need not be taken.
+  package var hasCredit: Bool { creditNanoseconds > 0 }
+
+  package mutating func note(_ outcome: TurnOutcome) {
+    switch outcome {
+    case .briefWait: creditNanoseconds = min(creditNanoseconds + Self.earnedNanoseconds, Self.mostNanoseconds)
+    case .work(let nanoseconds): creditNanoseconds -= min(nanoseconds, Self.openingNanoseconds, creditNanoseconds)
+    }
+    if !hasCredit || creditNanoseconds >= Self.openingNanoseconds { isOpen = hasCredit }
+  }
+}

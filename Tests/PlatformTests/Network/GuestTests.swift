@@ -1,0 +1,176 @@
+import Foundation
+import Platform
+import Synchronization
+import Testing
+
+/// Connections that change their loop.
+@Suite(.timeLimit(.minutes(5))) struct GuestTests {
+  /// Every wait is brief, and no handler loses its loop by itself, however slow the machine.
+  private static let never: UInt64 = 600_000_000_000
+  /// More than it takes a loop to open and a habit to form.
+  private static let plenty = 600
+  private static let largeSizeBytes = 4 << 20
+
+  /// Each is answered by the number of the loop that turns the connection.
+  enum Request: UInt8 {
+    case atOnce, waiting, blocking, later
+    /// Behind `largeSizeBytes` of zeros.
+    case large
+  }
+
+  private struct Client: Sendable {
+    let own: StreamConnection
+    let served: StreamConnection
+    let got: Collector
+
+    /// The loop that gave the last answer.
+    @discardableResult
+    func ask(_ request: Request, times: Int = 1) -> UInt8? {
+      for _ in 0..<times {
+        let end = got.count + 1 + (request == .large ? GuestTests.largeSizeBytes : 0)
+        own.execute { own.send([request.rawValue]) }
+        got.wait { $0.count >= end || $0.reason != nil }
+      }
+      return got.bytes.last
+    }
+  }
+
+  private static func serve(_ request: Request?, _ connection: StreamConnection) {
+    @Sendable func answer() { connection.send([UInt8(EventLoop.current?.index ?? 255)]) }
+    switch request {
+    case .atOnce, nil: answer()
+    case .waiting: EventLoop.whenAtLeisure { connection.execute(answer) }
+    case .blocking: EventLoop.blocking(answer)
+    case .later: connection.schedule(afterNanoseconds: 1000, answer)
+    case .large:
+      connection.send([UInt8](repeating: 0, count: largeSizeBytes))
+      answer()
+    }
+  }
+
+  /// A client of the first loop and one of the second. Both must be told once that the group has ended.
+  private func withClients(brief: UInt64 = never, _ body: (_ native: Client, _ other: Client) throws -> Void) throws {
+    var options = EventLoopGroup.Options(loops: 2, timeSliceNanoseconds: Self.never)
+    options.briefWaitNanoseconds = brief
+    let group = try EventLoopGroup(options)
+    defer { group.shutDown() }
+    try withGroup(loops: 1) { others in
+      let served = Mutex<[StreamConnection]>([])
+      let (opened, closed) = (Tally(), Tally())
+      var small = StreamOptions()
+      small.sendBufferBytes = 64 << 10
+      let listener = try Listener.listen(on: loopback(), group: group, options: small) { _ in
+        TestHandler {
+          $0.onOpened = { connection in
+            served.withLock { $0.append(connection) }
+            opened.add()
+          }
+          $0.onReceived = { bytes, connection in for byte in bytes { Self.serve(Request(rawValue: byte), connection) } }
+          $0.onClosed = { _, _ in closed.add() }
+        }
+      }
+      let clients = try (0..<2).map { number in
+        let got = Collector()
+        let own = try client(listener.address, on: others.next(), into: got)
+        opened.wait(for: number + 1)
+        return Client(own: own, served: served.withLock { $0[number] }, got: got)
+      }.sorted { $0.served.loop.index < $1.served.loop.index }
+      try #require(clients.map(\.served.loop.index) == [0, 1])
+      try body(clients[0], clients[1])
+      group.shutDown()
+      #expect(opened.value == 2 && closed.value == 2)
+    }
+  }
+
+  private func withGuest(_ body: (_ native: Client, _ guest: Client) throws -> Void) throws {
+    try withClients { native, guest in
+      try #require(native.ask(.waiting, times: Self.plenty) == 0)
+      try #require(guest.ask(.waiting, times: Self.plenty) == 0)
+      try body(native, guest)
+    }
+  }
+
+  @Test func nobodyMovesUnlessTheGroupIsToldTo() throws {
+    try withClients(brief: 0) { native, other in
+      native.ask(.waiting, times: Self.plenty)
+      #expect(other.ask(.waiting, times: Self.plenty) == 1)
+    }
+  }
+
+  @Test func nobodyGoesToALoopWhoseOwnDoNotWait() throws {
+    try withClients { native, other in
+      native.ask(.atOnce, times: Self.plenty)
+      #expect(other.ask(.waiting, times: Self.plenty) == 1)
+    }
+  }
+
+  @Test func whoDoesNotWaitStaysAtHome() throws {
+    try withClients { native, other in
+      native.ask(.waiting, times: Self.plenty)
+      other.ask(.atOnce, times: Self.plenty)
+      #expect(other.got.bytes.allSatisfy { $0 == 1 })
+    }
+  }
+
+  @Test func aGuestThatWaitsNoMoreGoesHome() throws {
+    try withGuest { _, guest in #expect(guest.ask(.atOnce, times: Int(WaitingHabit.formingTurns)) == 1) }
+  }
+
+  @Test func aHostWithOtherWorkSendsItsGuestsHomeAndTakesThemAgain() throws {
+    try withGuest { native, guest in
+      native.ask(.blocking, times: 8)
+      #expect(guest.ask(.waiting, times: 8) == 1)
+      #expect(guest.ask(.waiting, times: Self.plenty) == 1)
+      native.ask(.waiting, times: Self.plenty)
+      #expect(guest.ask(.waiting, times: 8) == 0)
+    }
+  }
+
+  @Test(arguments: [Request.later, .blocking, .large])
+  func aGuestIsServedAsAnyOther(_ request: Request) throws {
+    try withGuest { _, guest in #expect(guest.ask(request) == 0) }
+  }
+
+  @Test func aGuestsHangupIsNoticed() throws {
+    try withGuest { _, guest in
+      guest.own.execute { guest.own.close() }
+      let isClosed = Tally()
+      @Sendable func look() { guest.served.isClosed ? isClosed.add() : guest.served.execute(look) }
+      guest.served.execute(look)
+      isClosed.wait(for: 1)
+    }
+  }
+
+  @Test func mailKeepsItsOrderWhileItsConnectionComesAndGoes() throws {
+    try withClients { native, guest in
+      let (read, done, isOver) = (Tally(), Tally(), Tally())
+      let faults = Mutex<[String]>([])
+      Thread.detachNewThread {
+        var posted = 0
+        while isOver.value == 0 {
+          for number in posted..<posted + 3 {
+            guest.served.execute {
+              if read.value != number { faults.withLock { $0.append("\(number) came behind \(read.value)") } }
+              read.add()
+            }
+          }
+          posted += 3
+          read.wait(for: posted)
+          // While there is mail it stays where it is.
+          usleep(20)
+        }
+        done.add()
+      }
+      var visits = 0
+      while visits < 100 {
+        native.ask(.waiting, times: 150)
+        let away = guest.ask(.waiting, times: 24)
+        if guest.ask(.atOnce, times: 12) == 1, away == 0 { visits += 1 }
+        try #require(guest.got.reason == nil)
+      }
+      isOver.add()
+      done.wait(for: 1)
+      #expect(faults.withLock { $0 } == [])
+    }
+  }
+}
