@@ -141,6 +141,28 @@ import Testing
     }
   }
 
+  @Test func aGuestStaysUntilItsMailIsRead() throws {
+    try withGuest { native, guest in
+      native.ask(.blocking, times: 8)
+      let (steps, answers) = (Tally(), guest.got.count)
+      // The host finds the request and the mail in one round.
+      native.served.loop.execute {
+        steps.add()
+        steps.wait(for: 2)
+        usleep(1000)
+      }
+      steps.wait(for: 1)
+      guest.served.execute { Self.serve(.atOnce, guest.served) }
+      guest.own.execute {
+        guest.own.send([Request.atOnce.rawValue])
+        steps.add()
+      }
+      guest.got.wait { $0.count == answers + 2 }
+      #expect(guest.got.bytes.suffix(2) == [0, 0])
+      #expect(guest.ask(.atOnce, times: 2) == 1)
+    }
+  }
+
   @Test func mailKeepsItsOrderWhileItsConnectionComesAndGoes() throws {
     try withClients { native, guest in
       let (read, done, isOver) = (Tally(), Tally(), Tally())
