@@ -80,7 +80,7 @@ package final class Server: Sendable {
     // Short, because a client that waits keeps its locks; a millisecond was no faster.
     groupOptions.answerDelayNanoseconds = 300_000
     // With more, clients on this machine need not take the processor of a loop.
-    if Processors.online == 2 { groupOptions.briefWaitNanoseconds = 16_000 }
+    if Processors.online == 2, options.loops == 2 { groupOptions.briefWaitNanoseconds = 16_000 }
     group = try EventLoopGroup(groupOptions)
     services.whenEnded { [departures] _ in
       departures.increment()

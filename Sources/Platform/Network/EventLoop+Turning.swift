@@ -194,7 +194,7 @@ extension EventLoop {
     if (source as? StreamConnection)?.isLineEnd != true { solo.note(source.token) }
     thread.isAlone = solo.isAlone
     thread.hasHeld = false
-    let start = beginningOfTurn(all)
+    let start = beginningOfTurn
     enter(thread)
     source.turn(all, mail, thread)
     guard leave(thread) else {
@@ -217,7 +217,7 @@ extension EventLoop {
   private func checkIn(_ source: EventSource) {
     source.isCheckedOut = false
     source.checkedIn()
-    if source.isFinished, self.source(source.token) === source { forget(source.token, isGuest: source.loop !== self) }
+    if source.isFinished, self.source(source.token) === source { forget(source.token, isVisitor: source.loop !== self) }
     if source.wantsTurn || source.pendingEvents != 0 || !source.mail.isEmpty { enqueue(source) }
   }
 
@@ -263,7 +263,7 @@ extension EventLoop {
     }
     table[slot] = source
     liveCount += 1
-    if source.loop !== self { guestCount.wrappingAdd(1, ordering: .relaxed) }
+    if source.loop !== self { visitorCount.wrappingAdd(1, ordering: .relaxed) }
     source.token = UInt64(generations[slot]) << 32 | UInt64(slot)
     let (descriptor, events) = source.registration
     let code = synod_poll_add(poller, descriptor, events | synod_poll_edge, source.token)
@@ -273,8 +273,8 @@ extension EventLoop {
     return dispatch(source, first, thread)
   }
 
-  func forget(_ token: UInt64, isGuest: Bool) {
-    if isGuest { guestCount.wrappingSubtract(1, ordering: .relaxed) }
+  func forget(_ token: UInt64, isVisitor: Bool) {
+    if isVisitor { visitorCount.wrappingSubtract(1, ordering: .relaxed) }
     let slot = Int(truncatingIfNeeded: token & 0xffff_ffff)
     table[slot] = nil
     generations[slot] &+= 1

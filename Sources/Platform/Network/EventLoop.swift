@@ -59,7 +59,7 @@ package final class EventLoop: @unchecked Sendable {
   let monitor: LoopMonitor
   /// Its place in the group.
   package let index: Int
-  /// The loop whose guests its connections may become (EventLoop+Guests.swift).
+  /// The loop whose visitors its connections may become (EventLoop+Visitors.swift).
   let host: EventLoop?
   /// See `EventLoopGroup.Options.briefWaitNanoseconds`.
   let briefWaitNanoseconds: UInt64
@@ -72,8 +72,8 @@ package final class EventLoop: @unchecked Sendable {
   /// How many of those are ends of lines within the process.
   let lineEndCount = Atomic<Int>(0)
   /// How many of another loop's it turns, and whether it would take more.
-  let guestCount = Atomic<Int>(0)
-  let takesGuests = Atomic(false)
+  let visitorCount = Atomic<Int>(0)
+  let takesVisitors = Atomic(false)
   /// The turner is, or is about to be, in epoll_wait with nothing to do.
   let isSleeping = Atomic(false)
   /// The turner is in epoll_wait: nothing for the monitor to watch.
@@ -154,7 +154,7 @@ package final class EventLoop: @unchecked Sendable {
   var clientCount: Int { connectionCount.load(ordering: .relaxed) - lineEndCount.load(ordering: .relaxed) }
 
   /// Whether a long handler may keep another connection waiting.
-  var isShared: Bool { connectionCount.load(ordering: .relaxed) + guestCount.load(ordering: .relaxed) > 1 }
+  var isShared: Bool { connectionCount.load(ordering: .relaxed) + visitorCount.load(ordering: .relaxed) > 1 }
 
   var currentWord: UInt64 { word.load(ordering: .acquiring) }
 

@@ -17,10 +17,10 @@ internal import Synchronization
 /// holder's" only by the thread that has the source checked out; both pass from thread to thread through the loop's word
 /// or its inbox (release, acquire).
 package class EventSource: @unchecked Sendable {
-  /// The loop that it was given to, for life. That keeps its timers, and turns it unless it is a guest.
+  /// The loop that it was given to, for life. That keeps its timers, and turns it unless it is a visitor.
   package final let loop: EventLoop
-  /// Its loop's `host` turns it (EventLoop+Guests.swift). Changes under the locks of both inboxes.
-  final let isGuest = Atomic(false)
+  /// Its loop's `host` turns it (EventLoop+Visitors.swift). Changes under the locks of both inboxes.
+  final let isVisitor = Atomic(false)
 
   // The loop's: of the one that turns it.
   final var habit = WaitingHabit()
@@ -39,15 +39,15 @@ package class EventSource: @unchecked Sendable {
   init(loop: EventLoop) { self.loop = loop }
 
   /// The loop that turns it now; for its holder, that stays so.
-  final var turningLoop: EventLoop { isGuest.load(ordering: .relaxed) ? loop.host ?? loop : loop }
+  final var turningLoop: EventLoop { isVisitor.load(ordering: .relaxed) ? loop.host ?? loop : loop }
 
   /// From any thread: gives the loop that turns it an item that concerns it.
   final func post(_ item: EventLoop.Item) {
     while !turningLoop.post(item, for: self) {}
   }
 
-  /// Whether it is of a kind that gains from being a guest.
-  var mayBeGuest: Bool { false }
+  /// Whether it is of a kind that gains from being a visitor.
+  var mayBeVisitor: Bool { false }
 
   /// Whether another loop could go on with it: asked by the turner, while it is idle.
   var isAtRest: Bool { false }

@@ -1,4 +1,4 @@
-// Which connections come together on one loop, as values; EventLoop+Guests.swift moves them.
+// Which connections come together on one loop, as values; EventLoop+Visitors.swift moves them.
 //
 // Clients that do nothing but commit wait for the same write. On two loops they keep two threads waking each other and the log's,
 // on processors that they need themselves. One loop knows when all are there, and may write by itself. That pays while their
@@ -8,12 +8,19 @@
 package enum TurnOutcome: Equatable, Sendable {
   /// It took a moment, and left the connection waiting for something that is held (`EventLoop.whenAtLeisure`).
   case briefWait
+  /// It took a moment, and waits for nothing: it would wait for the turns of visitors.
+  case briefAnswer
   case work(nanoseconds: UInt64)
 
-  /// - Parameter isCrowded: a loop that is not has just slept, and takes twice as long for the same.
-  package init(waits: Bool, nanoseconds: UInt64, briefNanoseconds: UInt64, isCrowded: Bool) {
-    let isBrief = (isCrowded ? nanoseconds : nanoseconds / 2) <= briefNanoseconds
-    self = waits && isBrief ? .briefWait : .work(nanoseconds: nanoseconds)
+  /// Nil for a turn that only ended a wait. One that goes on to requests which came together is work, also if it waits again:
+  /// their client needs no processor in between.
+  package init?(hasRead: Bool, waits: Bool, isBrief: Bool, nanoseconds: UInt64) {
+    switch (isBrief, hasRead, waits) {
+    case (true, true, true): self = .briefWait
+    case (true, true, false): self = .briefAnswer
+    case (true, false, false): return nil
+    default: self = .work(nanoseconds: nanoseconds)
+    }
   }
 }
 
@@ -32,10 +39,12 @@ package struct WaitingHabit {
   }
 }
 
-/// Whether a loop takes guests: while brief waits earn it more than its other work takes.
+/// Whether a loop takes visitors: while brief waits earn it more than its other work takes.
 package struct Hospitality {
   /// About what a brief wait takes with its answer, so that other work may have half of the loop's time.
   package static var earnedNanoseconds: UInt64 { 16_000 }
+  /// It closes when more than one request in nine is a brief answer's.
+  private static var answerNanoseconds: UInt64 { 8 * earnedNanoseconds }
   /// It opens with so much, and no one turn costs more: it loses the loop by then.
   package static var openingNanoseconds: UInt64 { 2_000_000 }
   /// Enough for some turns whose thread lost its processor.
@@ -52,6 +61,7 @@ package struct Hospitality {
   package mutating func note(_ outcome: TurnOutcome) {
     switch outcome {
     case .briefWait: creditNanoseconds = min(creditNanoseconds + Self.earnedNanoseconds, Self.mostNanoseconds)
+    case .briefAnswer: creditNanoseconds -= min(Self.answerNanoseconds, creditNanoseconds)
     case .work(let nanoseconds): creditNanoseconds -= min(nanoseconds, Self.openingNanoseconds, creditNanoseconds)
     }
     if !hasCredit || creditNanoseconds >= Self.openingNanoseconds { isOpen = hasCredit }

@@ -198,7 +198,7 @@ package final class StreamConnection: EventSource, @unchecked Sendable {
 
   override func checkedIn() { if !withheld.isEmpty && !isInBatch { turningLoop.answers.add(self) } }
 
-  override var mayBeGuest: Bool { isPeerNear && !isLineEnd }
+  override var mayBeVisitor: Bool { isPeerNear && !isLineEnd }
 
   override var isAtRest: Bool { phase == .open && !isInBatch && !watchesForRoom }
 

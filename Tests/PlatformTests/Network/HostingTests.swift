@@ -4,13 +4,16 @@ import Testing
 @Suite struct HostingTests {
   private static let waitsToOpen = Int(Hospitality.openingNanoseconds / Hospitality.earnedNanoseconds)
 
-  @Test(arguments: [
-    (true, 16, true, true), (true, 17, true, false), (true, 32, false, true), (true, 34, false, false),
-    (false, 1, true, false),
-  ])
-  func aBriefWaitIsBothAndMayBeLongerInAnIdleLoop(_ waits: Bool, _ time: UInt64, _ isCrowded: Bool, _ isBrief: Bool) {
-    let outcome = TurnOutcome(waits: waits, nanoseconds: time, briefNanoseconds: 16, isCrowded: isCrowded)
-    #expect(outcome == (isBrief ? .briefWait : .work(nanoseconds: time)))
+  @Test func allIsWorkButBriefTurnsOfOneRequest() {
+    #expect(TurnOutcome(hasRead: true, waits: true, isBrief: true, nanoseconds: 7) == .briefWait)
+    #expect(TurnOutcome(hasRead: true, waits: false, isBrief: true, nanoseconds: 7) == .briefAnswer)
+    #expect(TurnOutcome(hasRead: false, waits: false, isBrief: true, nanoseconds: 7) == nil)
+    for (hasRead, waits, isBrief) in [
+      (true, true, false), (true, false, false), (false, true, true), (false, true, false),
+      (false, false, false),
+    ] {
+      #expect(TurnOutcome(hasRead: hasRead, waits: waits, isBrief: isBrief, nanoseconds: 7) == .work(nanoseconds: 7))
+    }
   }
 
   @Test func aHabitOutlastsExceptions() {
@@ -53,11 +56,15 @@ import Testing
   }
 
   /// A reader beside 32 clients that commit.
-  @Test(arguments: [(100_000, true), (1_000_000, false)])
-  func otherWorkCountsByItsTime(_ nanoseconds: UInt64, _ isOpen: Bool) {
+  @Test(arguments: [
+    (TurnOutcome.work(nanoseconds: 100_000), 1, true), (.work(nanoseconds: 1_000_000), 1, false),
+    (.briefAnswer, 3, true),
+    (.briefAnswer, 4, false),
+  ])
+  func aLoopOpensOnlyBesideLittleElse(_ other: TurnOutcome, _ count: Int, _ isOpen: Bool) {
     var loop = Hospitality()
     for _ in 0..<100 {
-      loop.note(.work(nanoseconds: nanoseconds))
+      for _ in 0..<count { loop.note(other) }
       for _ in 0..<32 { loop.note(.briefWait) }
     }
     #expect(loop.isOpen == isOpen)
