@@ -42,7 +42,9 @@ extension EventLoop {
     if source.isVisitor.load(ordering: .relaxed) {
       return !(source.habit.isFormed && hospitality.isOpen) && move(source, to: source.loop)
     }
-    guard source.habit.isFormed, let host, host.takesVisitors.load(ordering: .relaxed) else { return false }
+    guard source.habit.isFormed, let host, host.takesVisitors.load(ordering: .relaxed),
+      host.visitorCount.load(ordering: .relaxed) < Hospitality.mostVisitors
+    else { return false }
     return move(source, to: host)
   }
 

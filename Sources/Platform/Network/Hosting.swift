@@ -41,6 +41,8 @@ package struct WaitingHabit {
 
 /// Whether a loop takes visitors: while brief waits earn it more than its other work takes.
 package struct Hospitality {
+  /// Hundreds of clients keep two loops busy. Some more may be on their way when so many are there.
+  package static var mostVisitors: Int { 64 }
   /// About what a brief wait takes with its answer, so that other work may have half of the loop's time.
   package static var earnedNanoseconds: UInt64 { 16_000 }
   /// It closes when more than one request in nine is a brief answer's.

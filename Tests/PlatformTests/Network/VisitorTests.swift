@@ -51,8 +51,10 @@ import Testing
     }
   }
 
-  /// A client of the first loop and one of the second. Both must be told once that the group has ended.
-  private func withClients(brief: UInt64 = never, _ body: (_ native: Client, _ other: Client) throws -> Void) throws {
+  /// So many clients of the first loop, and of the second. Each must be told once that the group has ended.
+  private func withClients(
+    each count: Int, brief: UInt64 = never, _ body: (_ natives: [Client], _ others: [Client]) throws -> Void
+  ) throws {
     var options = EventLoopGroup.Options(loops: 2, timeSliceNanoseconds: Self.never)
     options.briefWaitNanoseconds = brief
     options.answerDelayNanoseconds = Self.never
@@ -73,17 +75,22 @@ import Testing
           $0.onClosed = { _, _ in closed.add() }
         }
       }
-      let clients = try (0..<2).map { number in
+      let clients = try (0..<2 * count).map { number in
         let got = Collector()
         let own = try client(listener.address, on: others.next(), into: got)
         opened.wait(for: number + 1)
         return Client(own: own, served: served.withLock { $0[number] }, got: got)
-      }.sorted { $0.served.loop.index < $1.served.loop.index }
-      try #require(clients.map(\.served.loop.index) == [0, 1])
-      try body(clients[0], clients[1])
+      }
+      let natives = clients.filter { $0.served.loop.index == 0 }
+      try #require(natives.count == count)
+      try body(natives, clients.filter { $0.served.loop.index == 1 })
       group.shutDown()
-      #expect(opened.value == 2 && closed.value == 2)
+      #expect(closed.value == clients.count)
     }
+  }
+
+  private func withClients(brief: UInt64 = never, _ body: (_ native: Client, _ other: Client) throws -> Void) throws {
+    try withClients(each: 1, brief: brief) { try body($0[0], $1[0]) }
   }
 
   private func withVisitor(_ body: (_ native: Client, _ visitor: Client) throws -> Void) throws {
@@ -113,6 +120,20 @@ import Testing
       native.ask(.waiting, times: Self.plenty)
       other.ask(.atOnce, times: Self.plenty)
       #expect(other.got.bytes.allSatisfy { $0 == 1 })
+    }
+  }
+
+  @Test func aHostHasRoomForSoManyUntilOneLeavesOrCloses() throws {
+    ResourceLimits.raiseOpenFiles()
+    try withClients(each: Hospitality.mostVisitors + 2) { natives, others in
+      natives[0].ask(.waiting, times: Self.plenty)
+      func visit() -> [UInt8?] { others.dropFirst(2).map { $0.ask(.waiting, times: 32) } }
+      for early in others.prefix(2) { try #require(early.ask(.waiting, times: Self.plenty) == 0) }
+      #expect(visit() == [UInt8?](repeating: 0, count: Hospitality.mostVisitors - 2) + [1, 1])
+      others[0].ask(.atOnce, times: Int(WaitingHabit.formingTurns))
+      others[1].served.abort()
+      _ = others[1].got.waitForEnd()
+      #expect(visit().allSatisfy { $0 == 0 })
     }
   }
 
