@@ -20,7 +20,7 @@ package final class EventLoopGroup: Sendable {
     package var watchesOnRequest: Bool
     /// How long an answer may wait to leave with others (`AnswerBatch`), and then for the handler that runs. 0: not at all.
     package var answerDelayNanoseconds: UInt64 = 0
-    /// Connections from this machine whose turns take no longer and end in `EventLoop.whenAtLeisure` come together on the first
+    /// Connections from this machine whose turns take at most this and end in `EventLoop.whenAtLeisure` meet on the first
     /// loop (Hosting.swift). 0: none moves.
     package var briefWaitNanoseconds: UInt64 = 0
 
