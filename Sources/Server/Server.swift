@@ -79,8 +79,8 @@ package final class Server: Sendable {
     groupOptions.maximumThreads = options.maximumThreads
     // Short, because a client that waits keeps its locks; a millisecond was no faster.
     groupOptions.answerDelayNanoseconds = 300_000
-    // With more, clients on this machine need not take the processor of a loop.
-    if Processors.online == 2, options.loops == 2 { groupOptions.briefWaitNanoseconds = 16_000 }
+    // With more, clients on this machine need not take the processor of a loop. A cluster's nodes lose by it with many clients.
+    if Processors.online == 2, options.loops == 2, options.cluster == nil { groupOptions.briefWaitNanoseconds = 16_000 }
     group = try EventLoopGroup(groupOptions)
     services.whenEnded { [departures] _ in
       departures.increment()
