@@ -68,7 +68,8 @@ final class SegmentScanner {
   init(_ file: any DiskFile) throws(LogError) {
     self.file = file
     fileSizeBytes = try onDisk { () throws(DiskError) in try file.sizeBytes() }
-    buffer = AlignedBuffer(sizeBytes: Int(min(UInt64(Self.windowSizeBytes), max(fileSizeBytes, 1))))
+    // It grows with what is asked for: to clear a whole window takes longer than to read a few records.
+    buffer = AlignedBuffer(sizeBytes: logBlockSizeBytes)
   }
 
   /// `count` bytes at `offset` (a multiple of the block size), or what there is of them. What is read with them goes no further
@@ -76,15 +77,14 @@ final class SegmentScanner {
   func bytes(at offset: UInt64, _ count: Int, ahead: Int = .max) throws(LogError) -> UnsafeRawBufferPointer {
     let available = offset < fileSizeBytes ? Int(min(UInt64(count), fileSizeBytes - offset)) : 0
     if offset < windowStart || offset + UInt64(available) > windowStart + UInt64(windowCount) {
-      let wanted = roundedToBlock(available)
-      if unsafe wanted > buffer.bytes.count { buffer = AlignedBuffer(sizeBytes: wanted) }
+      let most = roundedToBlock(max(available, min(ahead, Self.windowSizeBytes, Int(clamping: fileSizeBytes))))
+      if unsafe most > buffer.bytes.count { buffer = AlignedBuffer(sizeBytes: most) }
       windowStart = offset
       windowCount = 0
-      let most = roundedToBlock(max(available, min(ahead, SegmentScanner.windowSizeBytes)))
-      let window = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[..<min(most, buffer.bytes.count)])
+      let window = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[..<most])
       do throws(DiskError) { windowCount = unsafe try file.read(into: window, at: offset) } catch {
         // A bad sector takes away what it holds, not what lies before it in the same window.
-        guard error.kind == .io, unsafe roundedToBlock(available) < buffer.bytes.count else { throw .disk(error) }
+        guard error.kind == .io, roundedToBlock(available) < most else { throw .disk(error) }
         windowCount = try onDisk { () throws(DiskError) in
           unsafe try file.read(
             into: UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[..<roundedToBlock(available)]), at: offset)

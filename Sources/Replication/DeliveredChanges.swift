@@ -34,12 +34,12 @@ extension CommitPipeline {
     after version: Version, _ body: (ChosenGroup, UInt64) -> Bool
   ) throws(CommitError) {
     let end = Slot(durable.load(ordering: .acquiring))
-    if lastGroup.read(after: version, through: end, body) { return }
+    if recentGroups.read(after: version, through: end, body) { return }
     try log.readGroups(after: version, through: end, body)
   }
   package func keepDelivered(after version: Version?) {
     log.keep(afterVersion: version)
-    lastGroup.isWanted.store(version != nil, ordering: .relaxed)
+    recentGroups.isWanted.store(version != nil, ordering: .relaxed)
   }
   package var oldestDelivered: Version { log.base.version }
   package var keptSizeBytes: UInt64 { log.keptSizeBytes }
@@ -51,12 +51,12 @@ extension ReplicatedLog {
   ) throws(CommitError) {
     let end = Slot(applied.load(ordering: .acquiring))
     try waitUntilDurable(end)
-    if lastGroup.read(after: version, through: end, body) { return }
+    if recentGroups.read(after: version, through: end, body) { return }
     try log.readGroups(after: version, through: end, body)
   }
   package func keepDelivered(after version: Version?) {
     log.keep(afterVersion: version)
-    lastGroup.isWanted.store(version != nil, ordering: .relaxed)
+    recentGroups.isWanted.store(version != nil, ordering: .relaxed)
   }
   package var oldestDelivered: Version { log.base.version }
   package var keptSizeBytes: UInt64 { log.keptSizeBytes }

@@ -119,7 +119,7 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     return text + [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: extra)
   }
 
-  /// The last group comes from memory where it is kept for followers: they are told the same, and nothing that is not durable.
+  /// The last groups come from memory where they are kept for followers: they are told the same, and nothing that is not durable.
   @Test(arguments: [true, false]) func followersReadWhatIsDurable(_ isKept: Bool) throws {
     let log = try Log.open("/db", disk: SimulatedDisk(seed: 1), options: smallLog())
     let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: withoutThread()) { _ in }
@@ -144,6 +144,53 @@ func logged(_ log: Log) throws -> [[UInt8]] {
         #expect(read.batches(from: UInt64(after + 1)) == Array(all[after..<durable]), "round \(round), after \(after)")
       }
     }
+  }
+
+  /// Also beside groups that are too large to be kept, times in which nobody follows, and more than there is room for.
+  @Test(arguments: 1...4 as ClosedRange<UInt64>) func followersReadTheSameFromAnyPlace(seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    let log = try Log.open("/db", disk: SimulatedDisk(seed: seed), options: smallLog())
+    let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: withoutThread()) { _ in }
+    var all: [[UInt8]] = []
+    var durable = 0
+    for round in 0..<300 {
+      pipeline.keepDelivered(after: round % 150 < 145 ? .zero : nil)
+      for _ in 0...random.next() % 3 {
+        all.append(batch(all.count, round % 100 == 99 ? 70_000 : Int(random.next() % 8000)))
+        try pipeline.append(all[all.count - 1])
+      }
+      let isDurable = random.next() % 4 != 0
+      try pipeline.commit(through: Version(UInt64(all.count)), durable: isDurable)
+      if isDurable { durable = all.count }
+      let after = max(0, durable - Int(random.next() % (round % 5 == 0 ? 200 : 10)))
+      let read = Deliveries()
+      try pipeline.readDelivered(after: Version(UInt64(after))) { group, _ in
+        #expect(group.lastVersion.rawValue > after)
+        read.deliver(group)
+        return true
+      }
+      let first = Int(read.entries.withLock { $0.first?.firstVersion } ?? UInt64(after + 1))
+      let batches = try #require(read.batches(from: UInt64(first)))
+      // What need not be durable may have been written all the same.
+      let isRight =
+        first <= after + 1 && first - 1 + batches.count >= durable && all[(first - 1)...].starts(with: batches)
+      #expect(isRight, "seed \(seed), round \(round), after \(after)")
+    }
+  }
+
+  @Test func followersThatKeepUpReadNoFile() throws {
+    let disk = SimulatedDisk(seed: 1)
+    let log = try Log.open("/db", disk: disk, options: smallLog())
+    let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: withoutThread()) { _ in }
+    pipeline.keepDelivered(after: .zero)
+    for number in 1...30 { try pipeline.commit(through: try pipeline.append(batch(number)), durable: true) }
+    disk.crash()
+    let read = Deliveries()
+    try pipeline.readDelivered(after: Version(3)) { group, _ in
+      read.deliver(group)
+      return group.lastVersion < Version(20)
+    }
+    #expect(read.batches(from: 4) == (4...20).map { batch($0) })
   }
 
   @Test func groupsAreDeliveredInOrderAndSurvive() throws {

@@ -169,7 +169,7 @@ extension ReplicatedLog {
           let group = unsafe ChosenGroup(
             slot: record.header.slot, firstVersion: record.header.firstVersion,
             transactionCount: Int(record.header.transactionCount), time: record.header.leaderTime, payload: payload)
-          lastGroup.note(group)
+          recentGroups.note(group)
           try machine.deliver(group)
         }
         return true

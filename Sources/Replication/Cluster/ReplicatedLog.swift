@@ -148,7 +148,7 @@ package final class ReplicatedLog: Sendable {
   let applied: Atomic<UInt64>
   /// The last slot that changed the state: other nodes' checkpoints reach at least there, not always `applied`.
   let stateSlot: Atomic<UInt64>
-  let lastGroup = LastGroup()
+  let recentGroups = RecentGroups()
   let target = Atomic<UInt64>(0)
   /// Through here everything is in tables, durably.
   let flushedSlot: Atomic<UInt64>

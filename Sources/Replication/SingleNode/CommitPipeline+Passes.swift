@@ -150,7 +150,7 @@ extension CommitPipeline {
 
   /// Delivers a group, again and again where there is no room for it yet.
   func hand(_ group: CommitGroup, _ slot: Slot, _ leader: inout Leader) throws(LogError) {
-    lastGroup.note(group.chosen(slot))
+    recentGroups.note(group.chosen(slot))
     while true {
       let machine = try leader.liveMachine
       do throws(CommitError) {

@@ -111,7 +111,7 @@ package final class CommitPipeline: CommitLog {
   let durableVersion: Atomic<UInt64>
   /// The slot of the last group that was delivered here.
   let deliveredSlot = Atomic<UInt64>(0)
-  let lastGroup = LastGroup()
+  let recentGroups = RecentGroups()
   let failed = Atomic(false)
   let threadWord = FutexWord()
   /// 1 from when it is being closed: nobody waits for space any more.
