@@ -4,7 +4,7 @@ import re
 import statistics
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import cases
 
@@ -15,13 +15,14 @@ LEAST_MEMORY = 256
 # What goes on beside small commits: the statements, with the share of --rows that they write.
 LOAD = ("INSERT INTO loaded SELECT i, md5(i::text) FROM generate_series(1, {rows}) i", "TRUNCATE loaded")
 CHANGE = "UPDATE changed SET n = n + 1 WHERE id <= {rows}"
+LONG_ROWS = "a thousandth, with 20 KB each"
 BATCHES = {
     "inserts of a hundredth of --rows": (100, LOAD),
     "inserts of a tenth": (10, LOAD),
     "inserts of all": (1, LOAD),
     "updates of a tenth": (10, (CHANGE,)),
     "the same at serializable": (10, ("BEGIN ISOLATION LEVEL SERIALIZABLE", CHANGE, "COMMIT")),
-    "a thousandth, with 20 KB each": (1000, (
+    LONG_ROWS: (1000, (
         "INSERT INTO loaded SELECT i, i || (SELECT string_agg(md5(j::text), '') FROM generate_series(1, 625) j) "
         "FROM generate_series(1, {rows}) i", "TRUNCATE loaded")),
 }
@@ -40,11 +41,13 @@ def costs(options):
     found.append(cases.Case(
         "costs", "Updates at a steady rate while indexes are built concurrently, served", "4 clients", 0, cases.SQL, beside_builds,
         "pgbench -M prepared -c 4 -R 500 changes the indexed column of --rows rows; ms is the time of CREATE INDEX CONCURRENTLY"))
-    for position, (label, (share, statements)) in enumerate(BATCHES.items()):
+    batches = [(label, batch, 0) for label, batch in BATCHES.items()] + [("those of 20 KB, one a second", BATCHES[LONG_ROWS], 1)]
+    for position, (label, batch, period) in enumerate(batches):
         found.append(cases.Case(
             "costs", "Updates at a steady rate beside batches, served", label, position, cases.SQL,
-            lambda world, system, share=share, statements=statements: beside_batches(world, system, share, statements),
-            "pgbench -M prepared -c 4 -R 500 changes rows of another table; ms is the time of a batch, one behind the other"))
+            lambda world, system, batch=batch, period=period: beside_batches(world, system, *batch, period),
+            "pgbench -M prepared -c 4 -R 500 changes rows of another table; ms is the time of a batch; but for the last row one "
+            "comes behind the other, so a quicker system has more of them"))
     note = (
         "proportional set size of all its processes: freshly started, the most meanwhile, and 2 s after; PostgreSQL does not "
         "count what the kernel caches for it, and has 128 MB of buffers; SynodDB's cache may grow to 256 MB")
@@ -80,16 +83,18 @@ def beside_builds(world, system) -> dict:
         world, world.server(system), ["CREATE INDEX CONCURRENTLY indexed_name ON indexed (name)"], ["DROP INDEX CONCURRENTLY indexed_name"])
 
 
-def beside_batches(world, system, share: int, statements: tuple[str, ...]) -> dict:
+def beside_batches(world, system, share: int, statements: tuple[str, ...], period: float) -> dict:
     server, rows = world.server(system), world.options.rows
     cases.prepared(server, "batches", lambda server: cases.psql(
         server, "CREATE TABLE loaded (id int PRIMARY KEY, name text)", "CREATE TABLE changed (id int PRIMARY KEY, name text, n int)",
         f"INSERT INTO changed SELECT i, md5(i::text), 0 FROM generate_series(1, {rows // 10}) i", "VACUUM ANALYZE changed"))
-    return beside(world, server, [statement.format(rows=rows // share) for statement in statements], [])
+    return beside(world, server, [statement.format(rows=rows // share) for statement in statements], [], period)
 
 
-def beside(world, server, timed: list[str], after: list[str]) -> dict:
-    """The latencies of small updates while some statements run again and again, and the time of those by the client's clock."""
+def beside(world, server, timed: list[str], after: list[str], period: float = 0) -> dict:
+    """The latencies of small updates while some statements run again and again, and the time of those by the client's clock.
+
+    They begin once in `period` seconds at most."""
     make_indexed(world, server)
     world.settle()
     script = os.path.join(world.work, "indexed.sql")
@@ -99,8 +104,10 @@ def beside(world, server, timed: list[str], after: list[str]) -> dict:
     with ThreadPoolExecutor() as pool:
         updates = pool.submit(cases.pgbench, world, server, ["-f", script, "-R", "500"], 4, what="indexed", longer=4)
         while not times or not updates.done():
+            start = time.monotonic()
             text = cases.psql(server, "\\timing on", *timed, "\\timing off", *after)
             times.append(sum(float(taken) for taken in re.findall(r"^Time: ([\d.]+) ms", text, re.M)))
+            wait([updates], timeout=max(0, start + period - time.monotonic()))
     return {"ms": statistics.median(times), **{name: updates.result()[name] for name in ("p50", "p95", "p99", "p999")}}
 
 

@@ -1,4 +1,5 @@
 """What very many sessions and very large transactions cost a server."""
+import contextlib
 import os
 import re
 import resource
@@ -35,7 +36,7 @@ def size(options):
     sessions = 50 if options.small else 10_000
     found = [cases.Case(
         "size", targets.IDLE, "8 clients", 1, ["synod"], lambda world, system: beside_idle(world, sessions),
-        f"pgbench -S -M prepared without and beside {sessions} sessions, each of which has run one statement")]
+        f"pgbench -S -M prepared without and beside {sessions} sessions, each of which has run one statement; the middle of three such pairs")]
     rows = 50_000_000 if options.large and not options.small else options.rows
     for position, (level, name) in enumerate((level, name) for level in LEVELS for name in STATEMENTS):
         found.append(cases.Case(
@@ -65,20 +66,27 @@ def beside_idle(world, sessions):
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     server = world.servers["idle"] = world.start_synod("synod-idle", ["--http", "off", "--max-connections", str(sessions + 100)])
-    lines = []
     try:
         # Once for the caches.
         cases.pgbench(world, server, ["-S"], 8)
-        alone = cases.pgbench(world, server, ["-S"], 8)
-        before = server.memory_bytes()
-        lines.extend(open_session(server.port) for _ in range(sessions))
-        grown = server.memory_bytes() - before
-        figures = cases.pgbench(world, server, ["-S"], 8)
-        return {**figures, "kept": figures["per_second"] / alone["per_second"], "session_kb": grown / sessions / 1000}
+        turns = [idle_turn(world, server, sessions) for _ in range(3)]
+        # Later sessions get the memory of the first.
+        return {**sorted(turns, key=lambda turn: turn["kept"])[1], "session_kb": turns[0]["session_kb"]}
     finally:
-        for line in lines:
-            line.close()
         world.servers.pop("idle").stop()
+
+
+def idle_turn(world, server, sessions: int) -> dict:
+    world.settle()
+    alone = cases.pgbench(world, server, ["-S"], 8)
+    before = server.memory_bytes()
+    with contextlib.ExitStack() as lines:
+        for _ in range(sessions):
+            lines.enter_context(open_session(server.port))
+        grown = server.memory_bytes() - before
+        world.settle()
+        figures = cases.pgbench(world, server, ["-S"], 8)
+    return {**figures, "kept": figures["per_second"] / alone["per_second"], "session_kb": grown / sessions / 1000}
 
 
 LARGE = {}
