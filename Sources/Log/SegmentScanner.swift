@@ -83,8 +83,8 @@ final class SegmentScanner {
       windowCount = 0
       let window = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[..<most])
       do throws(DiskError) { windowCount = unsafe try file.read(into: window, at: offset) } catch {
-        // A bad sector takes away what it holds, not what lies before it in the same window.
-        guard error.kind == .io, roundedToBlock(available) < most else { throw .disk(error) }
+        // A device may err once. And a bad sector takes away what it holds, not what lies before it in the same window.
+        guard error.kind == .io else { throw .disk(error) }
         windowCount = try onDisk { () throws(DiskError) in
           unsafe try file.read(
             into: UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[..<roundedToBlock(available)]), at: offset)

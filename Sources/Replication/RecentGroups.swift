@@ -29,7 +29,7 @@ final class RecentGroups: Sendable {
   }
 
   private static let greatestGroupSizeBytes = 64 << 10
-  /// Some rests of a stream beside the densest small commits. A commit may have to wait while as much is copied.
+  /// Enough for the small commits between two looks of a follower. No more, since a commit waits while they are copied.
   private static let keptSizeBytes = 512 << 10
 
   let isWanted = Atomic(false)

@@ -193,6 +193,24 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     #expect(read.batches(from: 4) == (4...20).map { batch($0) })
   }
 
+  @Test(arguments: [0, 2]) func followersGetPastOneFailedRead(after: Int) throws {
+    let disk = SimulatedDisk(seed: 1)
+    let log = try Log.open("/db", disk: disk, options: smallLog())
+    let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: withoutThread()) { _ in }
+    for number in 0..<3 { try pipeline.commit(through: try pipeline.append(batch(number)), durable: true) }
+    let hasFailed = Atomic(false)
+    var faults = DiskFaults()
+    faults.plan = { $0.kind == .read && !hasFailed.exchange(true, ordering: .relaxed) ? .error(.io) : nil }
+    disk.setFaults(faults)
+    let read = Deliveries()
+    try pipeline.readDelivered(after: Version(UInt64(after))) { group, _ in
+      read.deliver(group)
+      return true
+    }
+    let wasTried = hasFailed.load(ordering: .relaxed)
+    #expect(wasTried && read.batches(from: UInt64(after + 1)) == (after..<3).map { batch($0) })
+  }
+
   @Test func groupsAreDeliveredInOrderAndSurvive() throws {
     let disk = SimulatedDisk(seed: 1)
     let deliveries = Deliveries()

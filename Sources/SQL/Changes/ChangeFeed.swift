@@ -80,7 +80,8 @@ package final class ChangeFeed: Sendable {
         return sizeBytes < Self.stepSizeBytes && found.count < wanted
       }
     } catch {
-      guard case .log(.failed) = error else { throw SQLError(error) }
+      // A disk that fails has not lost them: who is told that they are gone makes a new copy of everything.
+      guard case .log(.failed) = error, version < manager.oldestReadable else { throw SQLError(error) }
       throw tooOld(version)
     }
     // What was read before is told first.
