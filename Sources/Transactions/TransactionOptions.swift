@@ -78,6 +78,8 @@ package struct TransactionManagerOptions: Sendable {
   package var deferringThreshold = 1024
   /// From so much memory on, what a transaction has written is staged (Staging/StagedWrites.swift).
   package var stagingSizeBytes = 32 << 20
+  /// For so long after their commits, other sessions are expected to go on committing (Staging/Crowd.swift).
+  package var crowdLastsNanoseconds: UInt64 = 20_000_000
   /// The memory that one transaction's writes may take where they are not staged. A batch may have 1 GiB (`WriteBatch`), of
   /// which keys alone take several times as much here.
   package var transactionSizeBytes = 4 << 30

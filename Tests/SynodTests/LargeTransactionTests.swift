@@ -8,13 +8,14 @@ import Testing
   /// - Parameter stagingSizeBytes: from where on what a transaction writes is in the store before it commits.
   static func open(
     _ disk: SimulatedDisk? = nil, stagingSizeBytes: Int = 20_000, _ isolation: IsolationLevel = .readCommitted,
-    memorySizeBytes: Int = 4 << 30
+    memorySizeBytes: Int = 4 << 30, crowdLastsNanoseconds: UInt64 = 0
   ) throws -> Database {
     var tuning = CoreTuning()
     tuning.log.firstSegmentSizeBytes = 256 << 10
     tuning.log.segmentSizeBytes = 1 << 20
     tuning.log.spareSegments = 1
     tuning.transactions.stagingSizeBytes = stagingSizeBytes
+    tuning.transactions.crowdLastsNanoseconds = crowdLastsNanoseconds
     tuning.transactions.claimThreshold = 16
     tuning.engine = { $0.memtableSizeBytes = 256 << 10 }
     tuning.transactions.transactionSizeBytes = memorySizeBytes
@@ -121,6 +122,23 @@ import Testing
     _ = try session.execute("DROP INDEX u; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (u)")
     #expect(try ordered() == numbers)
     #expect(try session.query("SELECT sum(id) FROM t WHERE v > 'w'")[0][0] == 21000)
+  }
+
+  /// Each part has a version. The reservations of the batch's own sequence are nobody's commits.
+  @Test(arguments: [false, true]) func longRowsMakeWayForOtherSessions(areOthers: Bool) throws {
+    let database = try Self.open(stagingSizeBytes: 8 << 20, crowdLastsNanoseconds: 86_400_000_000_000)
+    let (session, other) = (try database.makeSession(), try database.makeSession())
+    func version() throws -> Int? {
+      try session.query("SELECT synod_snapshot_version()::text")[0][0].text.flatMap { Int($0) }
+    }
+    _ = try session.execute("CREATE TABLE t (id serial PRIMARY KEY, v text)")
+    for _ in 0..<3 { _ = try (areOthers ? other : session).execute("INSERT INTO t (v) VALUES ('small')") }
+    try database.flush()
+    let before = try #require(try version())
+    _ = try session.execute("INSERT INTO t (v) SELECT repeat('v', 200000) FROM generate_series(1, 20)")
+    let commits = try #require(try version()) - before
+    #expect(areOthers ? commits >= 15 : commits <= 3, "\(commits) commits")
+    #expect(try other.query("SELECT sum(length(v))::text FROM t")[0][0].text == "4000015")
   }
 
   /// The entries take 30 MB in a temporary file, and little in tables, which are compressed.

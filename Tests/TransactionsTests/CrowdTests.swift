@@ -1,4 +1,5 @@
 import Encoding
+import Platform
 import Storage
 import Testing
 import Transactions
@@ -6,11 +7,13 @@ import Transactions
 /// A transaction that writes much makes way for small commits beside it, and only for those.
 @Suite struct CrowdTests {
   private static let value = String(repeating: "v", count: 1000)
+  private static let day: UInt64 = 86_400_000_000_000
   private let database: TestDatabase
 
   init() throws {
     var options = TransactionManagerOptions()
     options.stagingSizeBytes = 8 << 20
+    options.crowdLastsNanoseconds = Self.day
     database = try TestDatabase(memtableSizeBytes: 64 << 20, options: options)
   }
 
@@ -36,6 +39,37 @@ import Transactions
     let reader = try database.begin()
     #expect(try (0..<5000).allSatisfy { try reader.get("k\(100_000 + $0)") == Self.value })
     reader.rollback()
+    database.expectEmpty()
+  }
+
+  /// Commits that were made before a batch began.
+  struct Before: Sendable {
+    var count = 3
+    var session: UInt64 = 2
+    var loader: UInt64 = 1
+    var sizeBytes = 10
+    var daysAgo: Int64 = 0
+    var isCrowd = false
+  }
+
+  @Test(arguments: [
+    Before(isCrowd: true), Before(count: 5000, isCrowd: true), Before(count: 2), Before(session: 1), Before(session: 0),
+    Before(loader: 0), Before(sizeBytes: 100_000), Before(daysAgo: 2), Before(daysAgo: -2),
+  ])
+  func aQuickBatchGoesByTheCommitsBeforeIt(_ before: Before) throws {
+    database.log.setTime(UInt64(Int64(LinuxClock().wallNanoseconds) - before.daysAgo * Int64(Self.day)))
+    for _ in 0..<before.count {
+      let small = try database.manager.begin(TransactionOptions(session: before.session))
+      try small.put("small", String(repeating: "s", count: before.sizeBytes))
+      try small.commit()
+    }
+    let start = database.engine.visibleVersion.rawValue
+    let loader = try database.manager.begin(TransactionOptions(session: before.loader))
+    try load(loader, 0..<2000)
+    // At least a MiB, in small parts.
+    let parts = database.engine.visibleVersion.rawValue - start
+    #expect(before.isCrowd ? parts >= 8 : parts == 0, "\(parts) parts")
+    try loader.commit()
     database.expectEmpty()
   }
 

@@ -11,6 +11,9 @@ internal import Synchronization
 // 1. stages once it has written an eighth of `stagingSizeBytes`, while flushes keep up and the disk has room: its commit then costs a flush;
 // 2. stages in small parts. Only on a single node: among several, each part waits for a round trip.
 //
+// A crowd is known by the commits between two looks. Long rows fill a batch in a few milliseconds, too quickly for that: so the
+// commits of other sessions just before a look count, too.
+//
 // Without a crowd nobody would gain, and the transaction would lose. With one it must not fail where it would have committed alone:
 // until it is large, what staging cannot do, or does less exactly, stays in memory.
 
@@ -18,7 +21,9 @@ internal import Synchronization
 struct Crowd {
   static let partSizeBytes = 1 << 20
   static let smallPartSizeBytes = 128 << 10
-  /// So many small commits between two looks are a crowd.
+  /// Less than a part.
+  static let smallGroupSizeBytes = smallPartSizeBytes / 2
+  /// So many small commits between two looks, or just before one, are a crowd.
   private static let leastCommits = 3
   /// So many parts without one end it.
   private static let calmParts = 64
@@ -31,11 +36,14 @@ struct Crowd {
 
   init(_ manager: TransactionManager) { nextLookSizeBytes = manager.options.stagingSizeBytes / 8 }
 
-  /// Whether there has been one since the last look. The transaction takes `sizeBytes`.
-  mutating func look(_ manager: TransactionManager, sizeBytes: Int) -> Bool {
+  /// Whether there is one. The transaction is of `session`, and takes `sizeBytes`.
+  mutating func look(_ manager: TransactionManager, session: UInt64, sizeBytes: Int) -> Bool {
     let bound = manager.options.stagingSizeBytes
     nextLookSizeBytes = min(bound, sizeBytes + bound / 16)
-    return takeCommits(manager) >= Self.leastCommits
+    if takeCommits(manager) >= Self.leastCommits { return true }
+    guard manager.recentSmallGroupCount(beside: session) >= Self.leastCommits else { return false }
+    smallPartsLeft = Self.calmParts
+    return true
   }
 
   /// The size of the next part.
@@ -60,13 +68,22 @@ struct Crowd {
 extension TransactionManager {
   /// One of the next commits belongs to no crowd: it is large, or a load brings it about and does not wait for it.
   package func expectCommitOutsideCrowd() { outsideCrowd.wrappingAdd(1, ordering: .relaxed) }
+
+  fileprivate func recentSmallGroupCount(beside session: UInt64) -> Int {
+    let now = LinuxClock().wallNanoseconds
+    // Without a session it cannot tell its own program's commits from those of others.
+    guard session != 0, now > options.crowdLastsNanoseconds else { return 0 }
+    sequencer.latch.lock()
+    defer { sequencer.latch.unlock() }
+    return sequencer.smallGroupCount(within: now - options.crowdLastsNanoseconds...now, beside: session)
+  }
 }
 
 extension Transaction {
   /// Whether it is to stage although all would still fit its memory, of which it takes `sizeBytes`.
   func makesWay(sizeBytes: Int) -> Bool {
     let (bound, engine) = (manager.options.stagingSizeBytes, manager.engine)
-    let isCrowded = staged != nil || crowd.look(manager, sizeBytes: sizeBytes)
+    let isCrowded = staged != nil || crowd.look(manager, session: session, sizeBytes: sizeBytes)
     guard isCrowded, pendingEntry == nil, state == .active else { return false }
     // Of what is staged and then undone, the stricter levels know less exactly (docs/isolation.md).
     guard isolation == .readCommitted || savepoints.isEmpty else { return false }

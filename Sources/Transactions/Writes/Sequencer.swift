@@ -31,7 +31,7 @@ final class Sequencer: @unchecked Sendable {
   @exclusivity(unchecked) var rightOfWayRestsUntil: UInt64 = 0
   /// Samples of how long certification took.
   @exclusivity(unchecked) var timing = unsafe CertificationTiming()
-  /// Who committed last, by version: for messages.
+  /// Who committed last, by version: for messages, and for Staging/Crowd.swift.
   @exclusivity(unchecked) private var committers: UnsafeMutablePointer<Committer>
   private static let committerCount: UInt64 = 4096
 
@@ -39,6 +39,8 @@ final class Sequencer: @unchecked Sendable {
     var version: UInt64
     var id: UInt64
     var session: UInt64
+    /// The time of its group, where it is the last of a small one that was delivered; otherwise 0.
+    var time: UInt64 = 0
   }
 
   init(nextVersion: Version, options: TransactionManagerOptions) {
@@ -67,6 +69,22 @@ final class Sequencer: @unchecked Sendable {
     let entry = unsafe committers[Int(version.rawValue % Sequencer.committerCount)]
     guard entry.version == version.rawValue else { return TransactionReference(id: 0, version: version) }
     return TransactionReference(id: entry.id, session: entry.session, version: version)
+  }
+
+  /// A small group that ends with `version` is being delivered.
+  func noteSmallGroup(through version: Version, time: UInt64) {
+    let entry = unsafe committers + Int(version.rawValue % Sequencer.committerCount)
+    if unsafe entry.pointee.version == version.rawValue { unsafe entry.pointee.time = time }
+  }
+
+  /// How many small groups within `times` were ended by other sessions than `session`, among the last 64 commits.
+  func smallGroupCount(within times: ClosedRange<UInt64>, beside session: UInt64) -> Int {
+    let end = unsafe firstInFlight.rawValue
+    return (end - min(end, 64)..<end).count { version in
+      let entry = unsafe committers[Int(version % Sequencer.committerCount)]
+      // Who has no session may be the same program.
+      return entry.version == version && entry.session != session && entry.session != 0 && times.contains(entry.time)
+    }
   }
 
   /// Versions go on from `version`; nothing is in flight.

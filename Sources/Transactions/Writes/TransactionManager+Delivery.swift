@@ -44,6 +44,9 @@ extension TransactionManager: StateMachine {
           at: index, to: sequencer.takeInFlight(group.firstVersion.advanced(by: UInt64(index))))
       }
       sequencer.delivered(through: group.lastVersion)
+      if unsafe group.payload.count <= Crowd.smallGroupSizeBytes {
+        sequencer.noteSmallGroup(through: group.lastVersion, time: group.time)
+      }
       unsafe sequencer.committed += UInt64(group.transactionCount)
       prune()
       sequencer.latch.unlock()

@@ -43,6 +43,7 @@ final class TestLog: CommitLog, @unchecked Sendable {
     var delivered = Version.zero
     var applied = Version.zero
     var slot = Slot.zero
+    var time: UInt64 = 0
     var isDelivering = false
     var refusal: CommitError?
     var failure: CommitError?
@@ -64,6 +65,8 @@ final class TestLog: CommitLog, @unchecked Sendable {
   }
 
   func start(delivering machine: any StateMachine) { self.machine = machine }
+  /// Gives the groups from now on that time.
+  func setTime(_ time: UInt64) { state.withLock { $0.time = time } }
   func waitUntilDurable(_ slot: Slot) {}
   func close() {}
 
@@ -119,7 +122,8 @@ final class TestLog: CommitLog, @unchecked Sendable {
       let payload = Self.payload(group.batches)
       payload.withUnsafeBytes { bytes in
         let chosen = ChosenGroup(
-          slot: group.slot, firstVersion: group.first, transactionCount: group.batches.count, payload: bytes)
+          slot: group.slot, firstVersion: group.first, transactionCount: group.batches.count,
+          time: state.withLock { $0.time }, payload: bytes)
         if mode == .inline {
           try! machine!.prepare(chosen)
           // What is applied and not visible is there for others to meet.
