@@ -15,6 +15,29 @@ extension Engine {
     memoryKeeper.wake()
   }
 
+  /// Finds the memory that a batch will be applied to, on the thread that is about to commit it. The keeper is only a few
+  /// pages ahead, and what the writer has to find, every commit behind the batch waits for.
+  package func prepareMemory(forBatchOf sizeBytes: Int) {
+    guard !hasMemory(forBatchOf: sizeBytes) else { return }
+    EventLoop.blocking {
+      if let active = active(withRoomFor: sizeBytes) { return active.prepareMemory(for: sizeBytes) }
+      Memtable.prepare(arenas, sizeBytes: options.memtableSizeBytes, for: sizeBytes)
+      // It gives the spare back if the commit does not come.
+      askForMemory()
+    }
+  }
+
+  /// Whether it would be applied to memory that is backed.
+  package func hasMemory(forBatchOf sizeBytes: Int) -> Bool {
+    active(withRoomFor: sizeBytes).map { !$0.needsMemory(for: sizeBytes) } ?? (arenas.backedSizeBytes >= sizeBytes)
+  }
+
+  private func active(withRoomFor sizeBytes: Int) -> Memtable? {
+    writer.withLock { writer in
+      !writer.active.isFull && writer.active.hasRoom(operations: 1, payloadSizeBytes: sizeBytes) ? writer.active : nil
+    }
+  }
+
   func startKeepingMemory() {
     memoryKeeper.start("memory") { [weak self, idle = IdleWatch()] in
       // nil ends the thread: the engine is gone.

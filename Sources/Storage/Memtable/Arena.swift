@@ -56,7 +56,7 @@ final class Arena: @unchecked Sendable {
   @inline(__always)
   func needsBacking(through end: Int) -> Bool { backed.load(ordering: .relaxed) < min(end, capacityBytes) }
 
-  /// Puts memory behind everything up to `end`, without changing what is there. One thread at a time; the writer may go on.
+  /// Puts memory behind everything up to `end`, without changing what is there. Any thread; the writer may go on.
   func back(through end: Int) {
     while needsBacking(through: end) {
       // What the writer has taken is backed, by whomever.
@@ -68,7 +68,7 @@ final class Arena: @unchecked Sendable {
         backed.store(capacityBytes, ordering: .relaxed)
         return
       }
-      backed.store(start + count, ordering: .relaxed)
+      backed.max(start + count, ordering: .relaxed)
     }
   }
 

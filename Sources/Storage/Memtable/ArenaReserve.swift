@@ -9,7 +9,8 @@ internal import Synchronization
 //
 // 1. a memtable's memory goes to the next memtable when its last reader has left, as it is: who takes it zeroes what must be
 //    zero (`Memtable`);
-// 2. what is new is touched by a thread of its own, ahead of the writer (`Engine.keepMemoryReady`);
+// 2. what is new is touched by a thread of its own, ahead of the writer (`Engine.keepMemoryReady`), and for a large
+//    batch by whoever is about to commit it (`Engine.prepareMemory`);
 // 3. what nobody needs goes back to the system: more than two pieces at once, and those that lie here while nobody writes
 //    (docs/performance.md).
 
@@ -39,6 +40,12 @@ package final class ArenaReserve: Sendable {
     /// How often something was taken.
     var taken = 0
     var isClosed = false
+
+    /// The spare of that size of which most is backed; of equals the last given back, which the processors' caches know best.
+    func best(_ capacityBytes: Int) -> Int? {
+      spares.indices.filter { spares[$0].capacityBytes == capacityBytes }
+        .max { (spares[$0].backedBytes, $0) < (spares[$1].backedBytes, $1) }
+    }
   }
 
   private let state = Mutex(State())
@@ -53,9 +60,7 @@ package final class ArenaReserve: Sendable {
   func take(_ capacityBytes: Int) -> ArenaMemory {
     let found: ArenaMemory? = state.withLock { state in
       state.taken += 1
-      // The last one given back is the one that the processors' caches know best.
-      guard let index = state.spares.lastIndex(where: { $0.capacityBytes == capacityBytes }) else { return nil }
-      return state.spares.remove(at: index)
+      return state.best(capacityBytes).map { state.spares.remove(at: $0) }
     }
     return found ?? ArenaMemory(mapping: capacityBytes)
   }
@@ -72,10 +77,19 @@ package final class ArenaReserve: Sendable {
 
   /// Sees to it that there is a piece of that size of which the first bytes are backed.
   func prepare(_ capacityBytes: Int, backing count: Int) {
-    let isThere = state.withLock { $0.spares.contains { $0.capacityBytes == capacityBytes } }
+    let count = min(count, capacityBytes)
+    let (isThere, spare) = state.withLock { state -> (Bool, ArenaMemory?) in
+      guard let index = state.best(capacityBytes) else { return (false, nil) }
+      return state.spares[index].backedBytes >= count ? (true, nil) : (false, state.spares.remove(at: index))
+    }
     guard !isThere else { return }
-    var memory = ArenaMemory(mapping: capacityBytes)
-    memory.backedBytes = unsafe LargeMemory.back(memory.base, min(count, capacityBytes))
+    var memory = spare ?? ArenaMemory(mapping: capacityBytes)
+    // Page by page: meanwhile nobody in the process can map or unmap anything.
+    for start in stride(from: 0, to: count, by: LargeMemory.largePageSizeBytes) {
+      let size = min(LargeMemory.largePageSizeBytes, capacityBytes - start)
+      guard unsafe LargeMemory.back(memory.base + start, size) > 0 else { break }
+      memory.backedBytes = max(memory.backedBytes, start + size)
+    }
     give(memory)
   }
 
@@ -84,6 +98,9 @@ package final class ArenaReserve: Sendable {
 
   /// The bytes of the pieces that are here, backed or not.
   package var sizeBytes: Int { state.withLock { $0.spares.reduce(0) { $0 + $1.capacityBytes } } }
+
+  /// How much the next memtable finds backed, at most.
+  var backedSizeBytes: Int { state.withLock { $0.spares.map(\.backedBytes).max() ?? 0 } }
 
   /// Gives everything back to the system.
   package func trim() {

@@ -95,8 +95,18 @@ package final class Memtable: @unchecked Sendable {
   /// Whether the writer is about to come to memory that the system has yet to find.
   package var needsMemory: Bool { arena.needsBacking(through: readyBytes) }
 
-  /// Finds memory for what is written next. One thread at a time; the writer may go on meanwhile.
+  /// Finds memory for what is written next. Any thread; the writer may go on meanwhile.
   package func prepareMemory() { arena.back(through: readyBytes) }
+
+  /// The same for so many more bytes.
+  func needsMemory(for count: Int) -> Bool { arena.needsBacking(through: arena.usedBytes + count) }
+  func prepareMemory(for count: Int) { arena.back(through: arena.usedBytes + count) }
+
+  /// The same where they begin the next memtable. Nothing for more than that holds: such a group gets memory of its own.
+  static func prepare(_ reserve: ArenaReserve, sizeBytes: Int, for count: Int) {
+    guard count <= sizeBytes else { return }
+    reserve.prepare(Arena.rounded(capacity(sizeBytes)), backing: count)
+  }
 
   /// Sees to it that the memtable after this one finds memory for its beginning, once this one has shown that it fills.
   package func prepareNext(in reserve: ArenaReserve) {

@@ -141,8 +141,10 @@ extension Transaction {
 
   private func prepareRecord(of batch: LargeBatch, what: String) throws(TransactionError) {
     manager.expectCommitOutsideCrowd()
-    guard let excess = manager.log.prepare(batch) else { return }
-    throw .tooLarge(what: what, sizeBytes: excess.sizeBytes, limitSizeBytes: excess.limitSizeBytes)
+    if let excess = manager.log.prepare(batch) {
+      throw .tooLarge(what: what, sizeBytes: excess.sizeBytes, limitSizeBytes: excess.limitSizeBytes)
+    }
+    unsafe manager.engine.prepareMemory(forBatchOf: batch.bytes.count)
   }
 
   /// Writes the batch, and returns its length.
