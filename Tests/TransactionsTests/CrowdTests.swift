@@ -152,20 +152,20 @@ import Transactions
     database.expectEmpty()
   }
 
-  /// The third and the fifth begin a memtable.
+  /// The first goes into the memtable that is there, the others each begin one. Needs Linux 5.14.
   @Test func aBatchFindsItsMemoryBeforeOthersWaitForIt() throws {
     let database = try TestDatabase(.held, memtableSizeBytes: 16 << 20)
-    let sizeBytes = 7_000_000
-    for round in 0..<5 {
+    let sizeBytes = 12_000_000
+    for round in 0..<3 {
       let loader = try database.begin(.readCommitted)
-      try load(loader, round * 7000..<(round + 1) * 7000)
+      try load(loader, round * 12_000..<(round + 1) * 12_000)
       #expect(!database.engine.hasMemory(forBatchOf: sizeBytes), "round \(round)")
       try loader.commit { #expect((try? $0.get()) != nil) }
       #expect(database.engine.hasMemory(forBatchOf: sizeBytes), "round \(round)")
       database.log.deliver()
     }
     let reader = try database.begin()
-    #expect(try (0..<35_000).allSatisfy { try reader.get("k\(100_000 + $0)") == Self.value })
+    #expect(try (0..<36_000).allSatisfy { try reader.get("k\(100_000 + $0)") == Self.value })
     reader.rollback()
   }
 

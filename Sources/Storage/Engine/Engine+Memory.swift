@@ -16,9 +16,12 @@ extension Engine {
   }
 
   /// Finds the memory that a batch will be applied to, on the thread that is about to commit it. The keeper is only a few
-  /// pages ahead, and what the writer has to find, every commit behind the batch waits for.
+  /// pages ahead, and what the writer has to find, every commit behind the batch waits for. An estimate: without the heads of
+  /// records, the tree and other batches on their way. Nothing for more than a memtable holds.
   package func prepareMemory(forBatchOf sizeBytes: Int) {
-    guard !hasMemory(forBatchOf: sizeBytes) else { return }
+    guard Self.leastPreparedSizeBytes <= sizeBytes, sizeBytes <= options.memtableSizeBytes,
+      !hasMemory(forBatchOf: sizeBytes)
+    else { return }
     EventLoop.blocking {
       if let active = active(withRoomFor: sizeBytes) { return active.prepareMemory(for: sizeBytes) }
       Memtable.prepare(arenas, sizeBytes: options.memtableSizeBytes, for: sizeBytes)
@@ -32,10 +35,11 @@ extension Engine {
     active(withRoomFor: sizeBytes).map { !$0.needsMemory(for: sizeBytes) } ?? (arenas.backedSizeBytes >= sizeBytes)
   }
 
+  private static let leastPreparedSizeBytes = 64 << 10
+
+  /// Without the writer's lock, which is held while a group is applied.
   private func active(withRoomFor sizeBytes: Int) -> Memtable? {
-    writer.withLock { writer in
-      !writer.active.isFull && writer.active.hasRoom(operations: 1, payloadSizeBytes: sizeBytes) ? writer.active : nil
-    }
+    states.current.memtables.first.flatMap { $0.seemsToHaveRoom(for: sizeBytes) ? $0 : nil }
   }
 
   func startKeepingMemory() {

@@ -65,14 +65,16 @@ package final class ArenaReserve: Sendable {
     return found ?? ArenaMemory(mapping: capacityBytes)
   }
 
-  /// Takes it back, or gives it to the system where enough is here.
+  /// Takes it back. Where enough is here, the piece of which least is backed goes to the system.
   func give(_ memory: ArenaMemory) {
-    let isKept = state.withLock { state in
-      guard !state.isClosed, state.spares.count < Self.limit else { return false }
+    let surplus = state.withLock { state -> ArenaMemory? in
+      guard !state.isClosed else { return memory }
       state.spares.append(memory)
-      return true
+      guard state.spares.count > Self.limit else { return nil }
+      let least = state.spares.indices.min { state.spares[$0].backedBytes < state.spares[$1].backedBytes }
+      return least.map { state.spares.remove(at: $0) }
     }
-    if !isKept { memory.unmap() }
+    surplus?.unmap()
   }
 
   /// Sees to it that there is a piece of that size of which the first bytes are backed.
@@ -84,7 +86,7 @@ package final class ArenaReserve: Sendable {
     }
     guard !isThere else { return }
     var memory = spare ?? ArenaMemory(mapping: capacityBytes)
-    // Page by page: meanwhile nobody in the process can map or unmap anything.
+    // Page by page, because during such a call nobody in the process can map or unmap anything.
     for start in stride(from: 0, to: count, by: LargeMemory.largePageSizeBytes) {
       let size = min(LargeMemory.largePageSizeBytes, capacityBytes - start)
       guard unsafe LargeMemory.back(memory.base + start, size) > 0 else { break }

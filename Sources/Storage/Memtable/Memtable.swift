@@ -102,9 +102,8 @@ package final class Memtable: @unchecked Sendable {
   func needsMemory(for count: Int) -> Bool { arena.needsBacking(through: arena.usedBytes + count) }
   func prepareMemory(for count: Int) { arena.back(through: arena.usedBytes + count) }
 
-  /// The same where they begin the next memtable. Nothing for more than that holds: such a group gets memory of its own.
+  /// The same where they begin the next memtable.
   static func prepare(_ reserve: ArenaReserve, sizeBytes: Int, for count: Int) {
-    guard count <= sizeBytes else { return }
     reserve.prepare(Arena.rounded(capacity(sizeBytes)), backing: count)
   }
 
@@ -133,6 +132,11 @@ package final class Memtable: @unchecked Sendable {
   /// what alignment costs. The links of an entry whose key is there already take less than a key's share of that.
   private static func nodeBound(_ operations: Int) -> Int {
     operations / 32 * (NodeLayout.leafSizeBytes + 64) + operations / 1024 * 2 * (NodeLayout.innerSizeBytes + 64)
+  }
+
+  /// Whether about so many bytes would still be written here. Any thread.
+  func seemsToHaveRoom(for count: Int) -> Bool {
+    arena.usedBytes < sizeBytes && arena.usedBytes + count + Self.fixedSizeBytes <= arena.capacityBytes
   }
 
   /// Whether such a group can be inserted as a whole.

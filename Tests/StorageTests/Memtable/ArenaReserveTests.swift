@@ -61,6 +61,21 @@ import Testing
     #expect(reserve.sizeBytes == 0)
   }
 
+  @Test(arguments: 0..<3) func whatIsBackedMostIsKeptAndTakenFirst(_ place: Int) {
+    let reserve = ArenaReserve()
+    func fill(_ memtable: Memtable) {
+      MemtableTests.insert(.init(key: [1], version: 1, value: Array(repeating: 7, count: 1 << 20)), memtable)
+    }
+    var memtables = (0..<3).map { _ in Memtable(sizeBytes: 32 << 20, reserve: reserve) }
+    fill(memtables[place])
+    #expect(memtables[place].needsMemory)
+    memtables[place].prepareMemory()
+    while !memtables.isEmpty { memtables.removeFirst() }
+    let next = Memtable(sizeBytes: 32 << 20, reserve: reserve)
+    fill(next)
+    #expect(!next.needsMemory)
+  }
+
   @Test func whatABulkLoadNeedsIsNotKept() {
     let reserve = ArenaReserve()
     withExtendedLifetime(Memtable(sizeBytes: 1 << 16, groupSizeBytes: 8 << 20, reserve: reserve)) {}
