@@ -21,7 +21,7 @@ extension Resolver {
       let isVector = target == .oidvector || target == .int2vector
       return isVector && context != .explicit ? false : canCoerce(from, to: to, context)
     }
-    if source == .record, target.category == .string { return context >= .assignment }
+    if source == .record || source == .void, target.category == .string { return context >= .assignment }
     // Which rows fit is found when they are coerced.
     if source.isRecord, target.isRecord { return source == .record || target == .record }
     if source.info.isPseudo || target.info.isPseudo { return false }
