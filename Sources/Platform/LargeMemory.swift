@@ -47,6 +47,19 @@ package enum LargeMemory {
     unsafe madvise(memory, count, synod_populate_write) == 0 ? count : 0
   }
 
+  /// The same with small pages, a few at a time; in between, whoever waits for this processor goes first. Nothing interrupts
+  /// the clearing of a large page. The memory keeps its small pages as long as it is mapped.
+  package static func backInSteps(_ memory: UnsafeMutableRawPointer, _ count: Int) -> Int {
+    // Refused by a system without large pages, and by one that cannot split the mapping: either backs it all the same.
+    _ = unsafe madvise(memory, count, MADV_NOHUGEPAGE)
+    let step = 64 << 10
+    for start in stride(from: 0, to: count, by: step) {
+      guard unsafe back(memory + start, min(step, count - start)) > 0 else { return 0 }
+      sched_yield()
+    }
+    return count
+  }
+
   /// Gives the memory behind whole pages back to the system; they read as zeros from then on.
   package static func discard(_ memory: UnsafeMutableRawPointer, _ count: Int) {
     // What the system cannot take it keeps: nothing is wrong then.

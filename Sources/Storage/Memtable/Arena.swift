@@ -21,6 +21,8 @@ final class Arena: @unchecked Sendable {
   private let used: Atomic<Int>
   /// So many of the first bytes have memory behind them, whether taken or not.
   private let backed: Atomic<Int>
+  private let smallPaged: Atomic<Int>
+  private let isReused = Atomic(true)
 
   /// Takes `capacityBytes`, or a little more, from the reserve if there is one; traps when the address space refuses, as
   /// malloc does.
@@ -33,6 +35,7 @@ final class Arena: @unchecked Sendable {
     self.reserve = reserve
     used = Atomic(8)
     backed = Atomic(memory.backedBytes)
+    smallPaged = Atomic(memory.smallPagedBytes)
   }
 
   /// Whole pages: large ones from a few MiB on. A descent touches a dozen places far apart: with small pages most of its time
@@ -45,10 +48,17 @@ final class Arena: @unchecked Sendable {
   deinit {
     var memory = memory
     memory.backedBytes = max(backed.load(ordering: .relaxed), used.load(ordering: .relaxed))
-    if let reserve { reserve.give(memory) } else { memory.unmap() }
+    memory.smallPagedBytes = smallPagedBytes
+    if let reserve, isReused.load(ordering: .relaxed) { reserve.give(memory) } else { memory.unmap() }
   }
 
   var usedBytes: Int { used.load(ordering: .relaxed) }
+
+  /// About how much of its memory was given small pages instead of large ones, by it or by those who had it before.
+  var smallPagedBytes: Int { smallPaged.load(ordering: .relaxed) }
+
+  /// Its memory is to go to the system in the end, and not to the reserve.
+  func forgoReuse() { isReused.store(false, ordering: .relaxed) }
 
   // MARK: Ahead of the writer
 
@@ -57,13 +67,17 @@ final class Arena: @unchecked Sendable {
   func needsBacking(through end: Int) -> Bool { backed.load(ordering: .relaxed) < min(end, capacityBytes) }
 
   /// Puts memory behind everything up to `end`, without changing what is there. Any thread; the writer may go on.
-  func back(through end: Int) {
+  func back(through end: Int, withSmallPages: Bool = false) {
     while needsBacking(through: end) {
       // What the writer has taken is backed, by whomever.
       let start =
         max(backed.load(ordering: .relaxed), used.load(ordering: .relaxed)) & ~(LargeMemory.largePageSizeBytes - 1)
       let count = min(LargeMemory.largePageSizeBytes, capacityBytes - start)
-      guard unsafe LargeMemory.back(base + start, count) > 0 else {
+      // Where the writer has been, the page is there already; and a small arena has none but small ones.
+      let isSmall = withSmallPages && usedBytes <= start && capacityBytes >= LargeMemory.smallestSizeBytes
+      let found = unsafe isSmall ? LargeMemory.backInSteps(base + start, count) : LargeMemory.back(base + start, count)
+      if isSmall { smallPaged.wrappingAdd(found, ordering: .relaxed) }
+      guard found > 0 else {
         // A system that cannot do it does as before: on first touch.
         backed.store(capacityBytes, ordering: .relaxed)
         return

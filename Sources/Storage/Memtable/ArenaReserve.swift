@@ -9,7 +9,7 @@ internal import Synchronization
 //
 // 1. a memtable's memory goes to the next memtable when its last reader has left, as it is: who takes it zeroes what must be
 //    zero (`Memtable`);
-// 2. what is new is touched by a thread of its own, ahead of the writer (`Engine.keepMemoryReady`), and for a large
+// 2. what is new is touched by a thread of its own, ahead of the writer (`Engine.keepMemoryReady`, `PageChoice`), and for a large
 //    batch by whoever is about to commit it (`Engine.prepareMemory`);
 // 3. what nobody needs goes back to the system: more than two pieces at once, and those that lie here while nobody writes
 //    (docs/performance.md).
@@ -23,6 +23,8 @@ struct ArenaMemory: @unchecked Sendable {
   let capacityBytes: Int
   /// So many of the first bytes have memory behind them.
   var backedBytes = 0
+  /// Of these, so many have small pages (PageChoice.swift).
+  var smallPagedBytes = 0
 
   /// Reserves zeroed address space.
   init(mapping capacityBytes: Int) {

@@ -40,6 +40,8 @@ package final class Memtable: @unchecked Sendable {
   @exclusivity(unchecked) private var nodeSizeBytes = 0
   @exclusivity(unchecked) private var keyCount = 0
 
+  private let pages = Mutex(PageChoice())
+
   /// A memtable to be replaced at `sizeBytes`, with room for a group that needs `groupSizeBytes` (see `bound`) when it is
   /// empty. Its memory comes from `reserve` and goes back there, if there is one.
   package init(sizeBytes: Int, groupSizeBytes: Int = 0, reserve: ArenaReserve? = nil) {
@@ -57,6 +59,12 @@ package final class Memtable: @unchecked Sendable {
     unsafe lastLeaf = tree.node(root)
     unsafe lastLeaf.clear(NodeLayout.leafSizeBytes)
     unsafe arena.base.atomic32(TreeLayout.root).pointee.store(root, ordering: .releasing)
+  }
+
+  deinit {
+    if PageChoice.regrets(smallPagedBytes: smallPagedBytes, usedBytes: arena.usedBytes, entries: count) {
+      arena.forgoReuse()
+    }
   }
 
   // MARK: What it holds
@@ -96,9 +104,18 @@ package final class Memtable: @unchecked Sendable {
   package var needsMemory: Bool { arena.needsBacking(through: readyBytes) }
 
   /// Finds memory for what is written next. Any thread; the writer may go on meanwhile.
-  package func prepareMemory() { arena.back(through: readyBytes) }
+  package func prepareMemory() {
+    let isSmall = pages.withLock { pages in
+      let (oldest, newest) = (oldestVersion.rawValue, newestVersion.rawValue)
+      return pages.wantsSmallPages(usedBytes: arena.usedBytes, entries: count, commits: newest - min(oldest, newest))
+    }
+    arena.back(through: readyBytes, withSmallPages: isSmall)
+  }
 
-  /// The same for so many more bytes.
+  /// About how much of its memory has small pages where it could have had large ones.
+  package var smallPagedBytes: Int { arena.smallPagedBytes }
+
+  /// Whether there is memory to be found for so many more bytes, and the finding of it.
   func needsMemory(for count: Int) -> Bool { arena.needsBacking(through: arena.usedBytes + count) }
   func prepareMemory(for count: Int) { arena.back(through: arena.usedBytes + count) }
 

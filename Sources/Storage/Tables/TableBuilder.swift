@@ -18,6 +18,9 @@ package final class TableBuilder {
   private let pace: Pace?
   /// Gets the blocks as they are written; nil: whoever reads them has to load them.
   private let cache: BlockCache?
+  /// Data blocks whose entries are so long on average are left to their readers. Each would spare one or two rows a miss, for
+  /// the room of dozens; and commits wait while the cache's new pages are cleared (PageChoice.swift).
+  private static let uncachedEntrySizeBytes = 2 << 10
 
   private var data: BlockBuilder
   private var leaf = BlockBuilder(restartInterval: 1)
@@ -219,9 +222,10 @@ package final class TableBuilder {
     metadata.minimumVersion = min(metadata.minimumVersion, Version(low))
     metadata.maximumVersion = max(metadata.maximumVersion, Version(high))
     let isLarge = data.estimatedSizeBytes >= 2 * options.blockSizeBytes
+    let isKept = data.estimatedSizeBytes < data.count * Self.uncachedEntrySizeBytes
     block.removeAll()
     data.finish(into: &block)
-    let handle = try writeData()
+    let handle = try writeData(isKept: isKept)
     waiting = IndexEntry(handle: handle, minimumVersion: low, maximumVersion: high, isLarge: isLarge)
   }
 
@@ -345,8 +349,9 @@ package final class TableBuilder {
   }
 
   /// Hashes and keys in hexadecimal gain nothing, and take LZ4 as long as text does: after eight such blocks, one in eight is tried.
-  private func writeData() throws(StorageError) -> BlockHandle {
-    let handle = try writeAndKeep(mayCompress: rawBlocks < 8 || rawBlocks.isMultiple(of: 8))
+  private func writeData(isKept: Bool) throws(StorageError) -> BlockHandle {
+    let mayCompress = rawBlocks < 8 || rawBlocks.isMultiple(of: 8)
+    let handle = try isKept ? writeAndKeep(mayCompress: mayCompress) : writeBlock(mayCompress: mayCompress)
     rawBlocks = Int(handle.sizeBytes) < block.count ? 0 : rawBlocks + 1
     return handle
   }

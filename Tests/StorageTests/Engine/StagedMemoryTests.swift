@@ -69,6 +69,18 @@ import Testing
     #expect(after.tableSizeBytesPerLevel[0] + 2048 < before)
   }
 
+  @Test(arguments: [(1000, true), (4000, false), (20_000, false)])
+  func aFlushLeavesLongRowsToTheirReaders(_ sizeBytes: Int, _ isKept: Bool) throws {
+    let driver = try Self.open()
+    let engine = driver.engine
+    defer { engine.close() }
+    try engine.apply(1, 1, [(0..<40).map { .put([50, UInt8($0)], Array(repeating: 7, count: sizeBytes)) }])
+    engine.publish(Version(1))
+    try engine.flush()
+    let cached = engine.statistics.cachedSizeBytes
+    #expect(isKept ? cached >= 40 * sizeBytes : cached < sizeBytes)
+  }
+
   /// Neither its records nor the rows that come of them; and what others have there stays when the records' tables go.
   @Test func nothingOfItStaysInTheCache() throws {
     let driver = try Self.open()
