@@ -53,8 +53,8 @@ import Testing
     let cursor = MemtableCursor(memtable)
     cursor.seekToLast()
     let address = unsafe UInt(bitPattern: cursor.value.baseAddress)
-    let mappings = String(
-      decoding: try #require(FileHandle(forReadingAtPath: "/proc/self/smaps")?.readToEnd()), as: UTF8.self)
+    let file = try #require(FileHandle(forReadingAtPath: "/proc/self/smaps"))
+    let mappings = String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)
     let flags = mappings.split(separator: "\n").drop { line in
       let bounds = line.prefix { $0 != " " }.split(separator: "-").compactMap { UInt($0, radix: 16) }
       return bounds.count != 2 || address < bounds[0] || address >= bounds[1]
