@@ -27,7 +27,7 @@ struct BenchCommit: ParsableCommand {
   @Option(help: "How long to measure.")
   var seconds = 5.0
 
-  @Option(name: .customLong("value-size"), help: "Bytes of each value.")
+  @Option(name: .customLong("value-size"), help: "Bytes of each value; values compress to about a half.")
   var valueSize = 100
 
   @Flag(name: .customLong("no-sync"), help: "Acknowledge before the log is durable.")
@@ -51,11 +51,13 @@ struct BenchCommit: ParsableCommand {
     let bytesBefore = database.statistics.logBytesWritten
     let level = IsolationLevel(name: isolation)!
     let run = LinuxClock().wallNanoseconds
-    let value = [UInt8](repeating: 0x76, count: valueSize)
+    let values = BenchValues(sizeBytes: valueSize)
     let isDurable = !noSync
     let measured = try measure(clients: clients, seconds: seconds) { client in
       var key = [UInt8](repeating: 0, count: 16)
+      var value = Array(values[0])
       return { index in
+        value.replaceSubrange(value.indices, with: values[index &+ UInt64(client) &* 1009])
         // Keys are new in every run and every client, and spread over the key space.
         let scattered = (index &* 0x9e37_79b9_7f4a_7c15) ^ UInt64(client) << 48 ^ run
         for byte in 0..<8 {

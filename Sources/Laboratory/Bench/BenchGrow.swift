@@ -6,8 +6,7 @@ internal import Synod
 
 /// `synod bench grow`: what size does to a database: loading, random reads, random overwrites.
 ///
-/// Keys are 16 bytes, values 100 that compress to about a half, as db_bench makes them: pieces of 50 random bytes and the
-/// same once more.
+/// Keys are 16 bytes, values 100 (`BenchValues`).
 struct BenchGrow: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "grow",
@@ -57,9 +56,9 @@ struct BenchGrow: ParsableCommand {
     let database = try openForBench(path, options: options)
     let opened = clock.bootNanoseconds
     defer { try? database.close() }
-    let values = Self.values()
-    let loaded = try Self.keys.load(database, rows: rows, isDurable: false, value: Array(values[..<100])) {
-      index, value in value.replaceSubrange(0..<100, with: Self.value(UInt64(index), of: values))
+    let values = BenchValues(sizeBytes: 100)
+    let loaded = try Self.keys.load(database, rows: rows, isDurable: false, value: Array(values[0])) {
+      index, value in value.replaceSubrange(0..<100, with: values[UInt64(index)])
     }
     let loadSeconds = Double(clock.bootNanoseconds - opened) / 1e9
     var phases: [(name: String, measured: Measurement)] = []
@@ -94,22 +93,6 @@ struct BenchGrow: ParsableCommand {
 
   private func isWanted(_ phase: String) -> Bool { only == nil || only == phase }
 
-  /// A mebibyte of values, one after the other, from a fixed seed.
-  private static func values() -> [UInt8] {
-    var random = SeededRandomness(seed: 1)
-    var all: [UInt8] = []
-    while all.count < 1 << 20 {
-      let piece = (0..<50).map { _ in UInt8(truncatingIfNeeded: 32 + random.next() % 95) }
-      all += piece + piece
-    }
-    return all
-  }
-
-  private static func value(_ index: UInt64, of values: [UInt8]) -> ArraySlice<UInt8> {
-    let start = Int(index % UInt64(values.count / 100)) * 100
-    return values[start..<start + 100]
-  }
-
   private func read(_ database: Database) throws -> Measurement {
     let count = UInt64(rows)
     return try measure(clients: clients, seconds: seconds) { client in
@@ -123,7 +106,7 @@ struct BenchGrow: ParsableCommand {
     }
   }
 
-  private func overwrite(_ database: Database, _ values: [UInt8]) throws -> Measurement {
+  private func overwrite(_ database: Database, _ values: BenchValues) throws -> Measurement {
     let count = UInt64(rows)
     return try measure(clients: 1, seconds: seconds) { _ in
       var random = SeededRandomness(seed: 0)
@@ -131,7 +114,7 @@ struct BenchGrow: ParsableCommand {
       return { index in
         Self.keys.write(random.next() % count, into: &key)
         try database.transaction(isDurable: false) { transaction in
-          try transaction.put(key, Array(Self.value(index, of: values)))
+          try transaction.put(key, Array(values[index]))
         }
         return 0
       }
