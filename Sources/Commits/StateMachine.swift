@@ -34,6 +34,9 @@ package protocol StateMachine: AnyObject, Sendable {
   /// Applies a chosen group and makes it visible. In the order of the log, one at a time. A group that is refused as `diskFull`
   /// is offered again until it is taken; after any other error nothing is delivered any more.
   func deliver(_ group: ChosenGroup) throws(CommitError)
+  /// Applies a group of a lone node as a further part of the slot that was delivered last, and shows nothing: `deliver` of it
+  /// follows. False where it needs a slot of its own; then nothing was done.
+  func extend(_ group: ChosenGroup) throws(CommitError) -> Bool
 
   // Where there are several nodes.
 
@@ -56,5 +59,6 @@ package protocol StateMachine: AnyObject, Sendable {
 }
 
 extension StateMachine {
+  package func extend(_ group: ChosenGroup) throws(CommitError) -> Bool { false }
   package func prepareToLead() throws(CommitError) {}
 }

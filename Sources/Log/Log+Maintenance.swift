@@ -46,9 +46,12 @@ extension Log {
     guard isUsed, isNextDue.load(ordering: .acquiring) else { return }
     let ahead = FillingAhead(self, isLate: !isFilled)
     do throws(LogError) {
-      if files.preparedRoomBytes > 0 { return try files.fillPrepared(ahead) }
+      if files.preparedRoomBytes > 0 {
+        if !ahead.isNeedless { try files.fillPrepared(ahead) }
+        return
+      }
       // The log leaves a segment that only has its space for one that has room for what is left there.
-      let need = isFilled ? 0 : max(0, room.load(ordering: .acquiring))
+      let need = isFilled || ahead.isNeedless && files.hasSpare ? 0 : max(0, room.load(ordering: .acquiring))
       guard isWorthFilling(need) else { return }
       try files.prepare(need: need, retained: segmentSizes.sizeBytes, ahead: ahead)
     } catch {}
@@ -74,6 +77,29 @@ extension Log {
       }
     }
     return done
+  }
+
+  /// Whether the log's files take much, and nobody follows its changes. Opening reads its segments to their ends.
+  package var isWorthShrinking: Bool {
+    let isFree = shared.withLock { $0.kept == nil && $0.readers.isEmpty && $0.failure == nil }
+    return isFree && segmentSizes.sizeBytes + files.unusedSizeBytes > 16 * UInt64(options.firstSegmentSizeBytes)
+  }
+
+  /// Goes on in a segment of the smallest size, and gives back all other files. For who closes: no maintenance runs, and no
+  /// record is needed any more. Without space it stays as large as it is.
+  func shrink() throws(LogError) {
+    do throws(LogError) {
+      try writer.withLock { (writer) throws(LogError) in
+        guard !writer.isNextBegun, !writer.isEndUnknown else { return }
+        try onDisk { () throws(DiskError) in try files.removeUnused() }
+        try files.prepare(need: 0, retained: 0)
+        try changeSegment(&writer, need: 0)
+      }
+      try truncate(through: state.last.slot)
+      try onDisk { () throws(DiskError) in try files.removeSpares() }
+    } catch {
+      guard case .noSpace = error else { throw error }
+    }
   }
 
   /// Whether more could be given back, through `slot`, were it not for a reader, or who follows the changes.

@@ -7,8 +7,10 @@ internal import Synchronization
 extension Log {
   /// Writes a frame: durable on return, or not at all known (`.poisoned` from then on), or, with `.noSpace` and
   /// `.doesNotContinue`, no part of the log. After `.noSpace` it can be given again. The frame can be cleared and used again.
-  package func write(_ frame: FrameBuffer) throws(LogError) {
-    try writer.withLock { (writer) throws(LogError) in try write(frame, &writer) }
+  ///
+  /// - Parameter isAwaited: false where no commit waits for it.
+  package func write(_ frame: FrameBuffer, isAwaited: Bool = true) throws(LogError) {
+    try writer.withLock { (writer) throws(LogError) in try write(frame, &writer, isAwaited: isAwaited) }
   }
 
   /// Writes one control record in a frame of its own.
@@ -39,7 +41,7 @@ extension Log {
     }
   }
 
-  private func write(_ frame: FrameBuffer, _ writer: inout Writer) throws(LogError) {
+  private func write(_ frame: FrameBuffer, _ writer: inout Writer, isAwaited: Bool = true) throws(LogError) {
     precondition(!frame.isEmpty)
     let history = try shared.withLock { (shared) throws(LogError) in
       if let failure = shared.failure { throw failure }
@@ -49,8 +51,9 @@ extension Log {
       return shared.index.head.history
     }
     let size = frame.paddedSizeBytes
+    let isHasty = isAwaited && size <= Self.largestSmallFrameSizeBytes
     let isFull = writer.header.fileSizeBytes - writer.offset < UInt64(size)
-    if isFull || writer.isNextBegun || leavesUnfilled(writer, for: size) {
+    if isFull || writer.isNextBegun || isHasty && leavesUnfilled(writer, for: size) {
       try changeSegment(&writer, need: size)
     }
     let header = FrameHeader(
@@ -85,9 +88,23 @@ extension Log {
     writer.offset += UInt64(size)
     writer.nextFrame += 1
     writer.previousChecksum = checksum
+    noteFrame(isHasty: isHasty, &writer)
     updateRoom(writer)
     if options.onDamage == .report { try keepBallots() }
   }
+
+  /// A SEAL ends a bulk, too: the log is idle, and small commits may come next.
+  private func noteFrame(isHasty: Bool, _ writer: inout Writer) {
+    let wasInBulk = writer.bulkFrames >= Self.framesOfBulk
+    writer.bulkFrames = isHasty ? 0 : writer.bulkFrames + 1
+    guard wasInBulk != (writer.bulkFrames >= Self.framesOfBulk) else { return }
+    isInBulk.store(!wasInBulk, ordering: .relaxed)
+    guard wasInBulk else { return }
+    isNextDue.store(true, ordering: .releasing)
+    wakeMaintenance()
+  }
+
+  private static let framesOfBulk = 3
 
   /// Puts ballots that changed into the superblock, too: in the log alone, one damaged frame could take them away.
   private func keepBallots() throws(LogError) {
@@ -168,7 +185,7 @@ extension Log {
   /// Whether to go on in the next segment although the frame fits into this one: this one only has its space, the next
   /// was filled, and whoever reserved room here finds as much there.
   private func leavesUnfilled(_ writer: Writer, for size: Int) -> Bool {
-    guard !writer.isFilled, size <= Self.largestSmallFrameSizeBytes else { return false }
+    guard !writer.isFilled else { return false }
     let next = files.filledRoomBytes
     return next >= size && next >= Int(writer.header.fileSizeBytes - writer.offset)
   }
@@ -185,7 +202,7 @@ extension Log {
     writer.isEndUnknown = false
   }
 
-  private func changeSegment(_ writer: inout Writer, need: Int) throws(LogError) {
+  func changeSegment(_ writer: inout Writer, need: Int) throws(LogError) {
     try clearEnd(&writer)
     let sequence = writer.header.sequence + 1
     // It stays prepared until its header is written: otherwise another would be prepared behind it meanwhile.
@@ -211,6 +228,7 @@ extension Log {
     writer.isFilled = next.isFilled
     writer.offset = UInt64(SegmentHeader.sizeBytes)
     shared.withLock {
+      $0.segments[$0.segments.count - 1].writtenSizeBytes = header.previousEnd
       $0.segments.append(
         SegmentInfo(
           sequence: sequence, path: next.path, fileSizeBytes: next.sizeBytes, isFilled: next.isFilled,

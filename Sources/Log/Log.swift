@@ -32,6 +32,8 @@ package final class Log: Sendable {
     var isEndUnknown = false
     /// There was no space for the head of the next segment, where it may be: the next frame goes there.
     var isNextBegun = false
+    /// The frames since the last one that gained by a filled segment.
+    var bulkFrames = 0
     let control: FrameBuffer
     let block: AlignedBuffer
   }
@@ -65,6 +67,8 @@ package final class Log: Sendable {
   let room: Atomic<Int>
   /// The next segment is to be prepared: this one is not the first, or half full.
   let isNextDue = Atomic(false)
+  /// The last frames were large, or nobody waited for them: zeros ahead of them would only double what is written.
+  let isInBulk = Atomic(false)
   let framesSize = Atomic<UInt64>(0)
   /// What was there when the log was opened: its last slot, its size, and where in it each segment begins.
   let opened: (last: Slot, sizeBytes: UInt64, starts: [UInt64: UInt64])
@@ -269,7 +273,10 @@ package final class Log: Sendable {
   }
 
   /// Writes a last SEAL, notes the end in the superblock, stops the maintenance and gives the lock back. Idempotent.
-  package func close() throws(LogError) {
+  ///
+  /// - Parameter flushed: the tables hold everything up to it. If that is all, a log that `isWorthShrinking` is left in one small
+  ///   segment.
+  package func close(flushed: Slot? = nil) throws(LogError) {
     guard !isStopping.exchange(true, ordering: .acquiringAndReleasing) else { return }
     wanted.increment()
     wanted.wake()
@@ -278,6 +285,7 @@ package final class Log: Sendable {
     var failure: LogError?
     do throws(LogError) {
       try seal(isClean: true)
+      if let flushed, flushed >= state.last.slot, isWorthShrinking { try shrink() }
       let end = writer.withLock { LogEnd(segment: $0.header.sequence, offset: $0.offset) }
       if superblock.logEnd != end { try updateSuperblock { $0.logEnd = end } }
     } catch { failure = error }

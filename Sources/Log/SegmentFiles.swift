@@ -86,6 +86,11 @@ final class SegmentFiles: Sendable {
     state.withLock { $0.prepared.map { $0.isFilled ? Int($0.sizeBytes) - SegmentHeader.sizeBytes : 0 } ?? 0 }
   }
 
+  var hasSpare: Bool { state.withLock { !$0.spares.isEmpty } }
+
+  /// What the prepared segment and the spares take.
+  var unusedSizeBytes: UInt64 { state.withLock { $0.spares.reduce($0.prepared?.sizeBytes ?? 0) { $0 + $1.sizeBytes } } }
+
   /// Whether there is a prepared segment that only has its space.
   var isPreparedUnfilled: Bool { state.withLock { $0.prepared.map { !$0.isFilled && !$0.isClaimed } ?? false } }
 
@@ -227,7 +232,7 @@ final class SegmentFiles: Sendable {
       return state.nextSpare
     }
     let filling = path(.filling(id))
-    var isFilled = ahead != nil || size <= UInt64(options.firstSegmentSizeBytes)
+    var isFilled = ahead?.isNeedless == false || size <= UInt64(options.firstSegmentSizeBytes)
     do throws(DiskError) {
       let file = try disk.open(filling, .create)
       defer { file.close() }
@@ -293,7 +298,7 @@ final class SegmentFiles: Sendable {
   /// Zeros a new file in small steps, and ahead of need rests three times as long after each as it took, so that the log's
   /// own writes are seldom behind it in the device's queue, and never behind much
   /// (docs/performance.md); longer where that is soon enough. False where it was given up,
-  /// because somebody came to wait for it.
+  /// because somebody came to wait for it, or the log has no use for it.
   private func writeZeros(_ file: any DiskFile, _ size: UInt64, _ ahead: FillingAhead?) throws(DiskError) -> Bool {
     let step = ahead != nil ? Self.zeroStepSizeBytes : 1 << 20
     var offset: UInt64 = 0
@@ -308,7 +313,7 @@ final class SegmentFiles: Sendable {
       if isSyncDue { try file.sync() }
       guard let ahead else { continue }
       let seen = rest.load()
-      if waiting.load(ordering: .acquiring) > 0 { return false }
+      if waiting.load(ordering: .acquiring) > 0 || ahead.isNeedless { return false }
       let shortest = min(3 * (LinuxClock().bootNanoseconds - start), 50_000_000)
       let nanoseconds = ahead.isEarly(offset, of: size) ? max(shortest, Self.restWhenEarlyNanoseconds) : shortest
       rest.wait(while: seen, timeoutNanoseconds: max(1, nanoseconds))
@@ -341,10 +346,11 @@ final class SegmentFiles: Sendable {
     // Spares save time, which is worth nothing on a full disk.
     let most = ((try? disk.freeSizeBytes(directory)) ?? .max) / Self.shareOfFree
     while let spare = takeSpare(atLeast: most + 1) { try? disk.remove(path(.spare(spare.id))) }
+    // Of one that only had its space, frames have filled the beginning.
+    let size = segment.isFilled ? segment.fileSizeBytes : segment.writtenSizeBytes
     let id: UInt64? = state.withLock { state in
-      guard segment.fileSizeBytes <= most, state.spares.count < options.spareSegments, segment.isFilled,
-        segment.fileSizeBytes <= UInt64(options.segmentSizeBytes),
-        segment.fileSizeBytes * 2 >= plannedSizeBytes(retained: retained)
+      guard size <= most, state.spares.count < options.spareSegments, size <= UInt64(options.segmentSizeBytes),
+        size * 2 >= plannedSizeBytes(retained: retained), size >= 2 * UInt64(logBlockSizeBytes)
       else { return nil }
       defer { state.nextSpare += 1 }
       return state.nextSpare
@@ -352,11 +358,32 @@ final class SegmentFiles: Sendable {
     if let id {
       try disk.rename(segment.path, to: path(.spare(id)))
       try syncDirectory()
-      adopt(spare: Spare(id: id, sizeBytes: segment.fileSizeBytes, isRecycled: true))
+      if size < segment.fileSizeBytes {
+        // Not before it has lost its name: a segment that is shorter than its header says is damaged.
+        let file = try disk.open(path(.spare(id)), .readWrite)
+        defer { file.close() }
+        try file.truncate(to: size)
+        try file.sync()
+      }
+      adopt(spare: Spare(id: id, sizeBytes: size, isRecycled: true))
     } else {
       try disk.remove(segment.path)
       try syncDirectory()
     }
+  }
+
+  /// Removes the prepared segment and the spares. Nobody else may be preparing.
+  func removeUnused() throws(DiskError) {
+    if let prepared = state.withLock({ $0.prepared.take() }) {
+      prepared.file.close()
+      try disk.remove(prepared.path)
+      try syncDirectory()
+    }
+    try removeSpares()
+  }
+
+  func removeSpares() throws(DiskError) {
+    while let spare = takeSpare(atLeast: 0) { try disk.remove(path(.spare(spare.id))) }
   }
 
   func close() {
@@ -372,6 +399,8 @@ struct SegmentInfo: Sendable {
   var fileSizeBytes: UInt64
   /// Whether every byte of the file was written once.
   var isFilled = true
+  /// Where its frames end, if the log has left it since it was opened.
+  var writtenSizeBytes: UInt64 = 0
   /// The position before its first record.
   var before: LogPosition
   /// The greatest slot of any record in it, live or not.
@@ -391,6 +420,9 @@ package struct FillingAhead {
     begunSizeBytes = log.framesSizeBytes
     roomSizeBytes = isLate ? 0 : UInt64(max(0, log.room.load(ordering: .acquiring)))
   }
+
+  /// Whether what the log writes at present would gain nothing by it.
+  var isNeedless: Bool { log.isInBulk.load(ordering: .relaxed) }
 
   /// Whether filling is further than it need be.
   func isEarly(_ filled: UInt64, of size: UInt64) -> Bool {

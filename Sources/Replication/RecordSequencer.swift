@@ -45,18 +45,20 @@ package struct RecordSequencer: Sendable {
     time = LeaderClock(after: state.leaderTime)
   }
 
-  private mutating func header(_ type: RecordType, _ count: Int, _ wall: UInt64, _ chosen: Slot) -> RecordHeader {
+  private func header(_ type: RecordType, _ count: Int, _ time: UInt64, _ chosen: Slot) -> RecordHeader {
     RecordHeader(
-      type, after: position, origin: origin, transactionCount: count, leaderTime: time.next(wall),
+      type, after: position, origin: origin, transactionCount: count, leaderTime: time,
       safeVersion: position.version, chosenAtBuild: chosen)
   }
 
-  /// Builds the record of a group of transactions at the end of `frame`.
+  /// The time of a group that is made now: later than any before.
+  package mutating func nextTime(wallNanoseconds: UInt64) -> UInt64 { time.next(wallNanoseconds) }
+
+  /// Builds the record of a group of transactions at the end of `frame`. `time` is from `nextTime`.
   package mutating func appendGroup(
-    _ payload: UnsafeRawBufferPointer, transactionCount: Int, wallNanoseconds: UInt64, chosen: Slot,
-    to frame: FrameBuffer
+    _ payload: UnsafeRawBufferPointer, transactionCount: Int, time: UInt64, chosen: Slot, to frame: FrameBuffer
   ) -> RecordHeader {
-    var header = header(.transactionGroup, transactionCount, wallNanoseconds, chosen)
+    var header = header(.transactionGroup, transactionCount, time, chosen)
     let chain = unsafe frame.append(&header, payload: payload, using: &builder)
     position = LogPosition(slot: header.slot, chain: chain, version: header.lastVersion)
     return header
@@ -66,7 +68,7 @@ package struct RecordSequencer: Sendable {
   /// the ballot, and accepts the log so far, with this record at its end, as the ballot's.
   package mutating func appendEpochStart(wallNanoseconds: UInt64, to frame: FrameBuffer) {
     let before = position
-    var header = header(.epochStart, 0, wallNanoseconds, before.slot)
+    var header = header(.epochStart, 0, time.next(wallNanoseconds), before.slot)
     let empty = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
     // The chain value comes before the record that it belongs to: build it once aside.
     let scratch = FrameBuffer(capacitySizeBytes: logBlockSizeBytes)

@@ -51,13 +51,14 @@ final class Core: Sendable {
   {
     self.path = path
     temporaryDisk = disk
-    shortensReplay = !options.isReadOnly && options.historyNanoseconds == 0 && !(disk is MemoryDisk)
     let bridge = Bridge()
     let opening: LoneOpening
     do throws(LogError) { opening = try LoneOpening(path, disk, options, tuning) } catch {
       throw DatabaseError(opening: path, error)
     }
     (self.disk, log, refusal) = (opening.disk, opening.log, opening.refusal)
+    shortensReplay =
+      opening.refusal == nil && !options.isReadOnly && options.historyNanoseconds == 0 && !(disk is MemoryDisk)
     if opening.refusal == nil, !options.isReadOnly { Self.removeLeftFiles(in: path, disk) }
     do {
       var engineOptions = options.engineOptions()
@@ -76,7 +77,9 @@ final class Core: Sendable {
       // So it has been since the last record was made, where the log knows when that was.
       let last = log.state.leaderTime
       times.note(engine.visibleVersion, at: last > 0 ? last : clock.wallNanoseconds)
-      commits = CommitPipeline(log: log, clock: clock, options: tuning.pipeline)
+      var pipelineOptions = tuning.pipeline
+      if options.historyNanoseconds > 0 { pipelineOptions.joinsUnsynced = false }
+      commits = CommitPipeline(log: log, clock: clock, options: pipelineOptions)
       replicated = nil
       var transactionOptions = tuning.transactions
       transactionOptions.refusal = opening.refusal
@@ -180,9 +183,11 @@ final class Core: Sendable {
     let flushes = shortensReplay && (try? manager.writtenTimes().isEmpty) == true
     do { try commits.close() } catch { failure = error }
     // If it fails, the log has it all.
-    if flushes, failure == nil { try? engine.shortenReplay() }
+    if flushes, failure == nil { try? engine.shortenReplay(isLogLarge: log.isWorthShrinking) }
     engine.close()
-    do { try log.close() } catch { failure = failure ?? error }
+    do { try log.close(flushed: flushes && failure == nil ? engine.flushedPosition.slot : nil) } catch {
+      failure = failure ?? error
+    }
     if let failure { throw DatabaseError(opening: path, failure) }
   }
 }

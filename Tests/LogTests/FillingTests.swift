@@ -1,6 +1,8 @@
+import Encoding
 import Glibc
 import Log
 import Platform
+import Simulation
 import Testing
 
 /// A durable write is quickest where every byte was written before. A segment that was made for a large transaction only has
@@ -75,6 +77,44 @@ import Testing
       try writer.append([[1]])
       #expect(log.segmentSizes.count == 2)
     }
+  }
+
+  /// Frames that nobody waits for gain nothing by zeros ahead of them. Small commits behind them do.
+  @Test func aBulkFillsItsSegmentsItself() throws {
+    let disk = SimulatedDisk(seed: 1)
+    var options = smallOptions()
+    (options.firstSegmentSizeBytes, options.segmentSizeBytes) = (16 << 10, 256 << 10)
+    let log = try Log.open(dbPath, disk: disk, options: options)
+    var (writer, random) = (TestWriter(log), SeededRandomness(seed: 1))
+    var written: [UInt64: [UInt8]] = [:]
+    func write(frames: Int, isAwaited: Bool) throws {
+      for _ in 0..<frames {
+        let payload = (0..<9000).map { _ in UInt8(truncatingIfNeeded: random.next()) }
+        writer.frame.removeAll()
+        written[writer.add(payload, after: log.state.last).slot.rawValue] = payload
+        try log.write(writer.frame, isAwaited: isAwaited)
+        log.maintain()
+      }
+    }
+    func files(_ prefix: String) -> [[UInt8]] {
+      disk.paths.filter { $0.hasPrefix(dbPath + "/log/" + prefix) }.compactMap(disk.bytes)
+    }
+    func fillings() -> Int { disk.trace.count { $0.kind == .write && $0.path.contains("filling-") } }
+    try write(frames: 40, isAwaited: false)
+    disk.setTracing(true)
+    try write(frames: 100, isAwaited: false)
+    #expect(fillings() == 0)
+    // They serve again as far as they were written.
+    try log.truncate(through: Slot(log.state.last.slot.rawValue - 1))
+    let spares = files("spare-")
+    #expect(!spares.isEmpty && spares.allSatisfy { $0.suffix(4096).contains { $0 != 0 } })
+    try write(frames: 100, isAwaited: false)
+    #expect(files("spare-").isEmpty && fillings() == 0)
+    try write(frames: 60, isAwaited: true)
+    #expect(fillings() > 0)
+    let first = log.base.slot.rawValue
+    let reopened = try Log.open(dbPath, disk: disk.survivor(seed: 1), options: options)
+    #expect(try contents(reopened) == written.filter { $0.key > first })
   }
 
   /// So that a log that is opened again knows it, too.

@@ -24,7 +24,13 @@ final class Workload {
   /// How many commits were acknowledged as durable, counting all before them.
   var acknowledged = 0
 
-  init(seed: UInt64) { random = SeededRandomness(seed: seed) }
+  /// Whether most commits do not wait for the disk, and so share records.
+  private let isMostlyUnsynced: Bool
+
+  init(seed: UInt64, isMostlyUnsynced: Bool = false) {
+    random = SeededRandomness(seed: seed)
+    self.isMostlyUnsynced = isMostlyUnsynced
+  }
 
   /// - Parameter stagingSizeBytes: from where on a transaction writes into the store before it commits.
   static func open(_ disk: SimulatedDisk, stagingSizeBytes: Int = 32 << 20) throws -> Database {
@@ -59,7 +65,7 @@ final class Workload {
 
   private func step(_ database: Database) throws {
     var next = states.last!
-    let isDurable = !random.oneIn(4)
+    let isDurable = isMostlyUnsynced ? random.oneIn(12) : !random.oneIn(4)
     var operations: [([UInt8], [UInt8]?)] = []
     for _ in 0...random.below(4) {
       let key = Array("key\(random.below(60))".utf8)
@@ -107,12 +113,19 @@ final class Workload {
     try Self.cutPower(seed, steps: 60, stagingSizeBytes: 100)
   }
 
-  private static func cutPower(_ seed: UInt64, steps: Int, stagingSizeBytes: Int) throws {
+  /// The same where memtables change between commits that would share a record.
+  @Test(arguments: isThorough ? Array(201...300 as ClosedRange<UInt64>) : Array(201...206))
+  func unsyncedCommitsLeaveAPrefix(_ seed: UInt64) throws {
+    try Self.cutPower(seed, steps: 200, stagingSizeBytes: 32 << 20, isMostlyUnsynced: true)
+  }
+
+  private static func cutPower(_ seed: UInt64, steps: Int, stagingSizeBytes: Int, isMostlyUnsynced: Bool = false) throws
+  {
     func open(_ disk: SimulatedDisk) throws -> Database {
       try Workload.open(disk, stagingSizeBytes: stagingSizeBytes)
     }
     let whole = SimulatedDisk(seed: seed)
-    let rehearsal = Workload(seed: seed)
+    let rehearsal = Workload(seed: seed, isMostlyUnsynced: isMostlyUnsynced)
     #expect(rehearsal.run(try open(whole), steps: steps))
     let count = whole.operationCount
     let stride = Self.isThorough ? 1 : max(1, count / 120)
@@ -120,7 +133,7 @@ final class Workload {
     for operation in Swift.stride(from: Int(seed) % stride, to: count, by: stride) {
       let disk = SimulatedDisk(seed: seed)
       disk.crash(atOperation: operation)
-      let workload = Workload(seed: seed)
+      let workload = Workload(seed: seed, isMostlyUnsynced: isMostlyUnsynced)
       guard let database = try? open(disk) else { continue }
       guard !workload.run(database, steps: steps) else { continue }
       cuts += 1

@@ -84,24 +84,25 @@ extension CommitPipeline {
           leader.sequencer.appendEpochStart(wallNanoseconds: now, to: leader.frame)
           leader.hasStarted = true
         }
-        var slot = leader.sequencer.position.slot
         // Who waits for room to apply waits for a flush, which waits for what is unwritten.
-        let isAlone = leader.frame.isEmpty
+        let isAlone = !leader.hasUnwritten
         if let group {
-          let header = unsafe leader.sequencer.appendGroup(
-            group.batches.payload, transactionCount: group.batches.transactionCount, wallNanoseconds: now,
-            chosen: leader.durable, to: leader.frame)
-          precondition(header.firstVersion == group.batches.firstVersion, "versions of the log and the sequencer agree")
-          (times.firstVersion, times.lastVersion) = (header.firstVersion, header.lastVersion)
-          times.sizeBytes = header.recordSizeBytes
-          slot = header.slot
-          group.time = header.leaderTime
-          if isAlone { try prepare(group, slot, leader) }
+          group.time = leader.sequencer.nextTime(wallNanoseconds: now)
+          (times.firstVersion, times.lastVersion) = (group.batches.firstVersion, group.lastVersion)
+          if !mustWrite, mayJoin(group) {
+            times.sizeBytes = group.batches.count
+            try join(group, &leader)
+          } else {
+            times.sizeBytes = buildRecord(group, &leader)
+            recentGroups.note(group.chosen(leader.lastSlot))
+          }
+          if isAlone { try prepare(group, leader.lastSlot, leader) }
         }
+        let slot = leader.lastSlot
         // A full frame that nobody waits for is the log thread's (`finish`), unless that never gets its turn.
         let mostUnwritten = options.groupSizeBytes * (options.usesThread ? 4 : 1)
-        if mustWrite || leader.frame.paddedSizeBytes >= mostUnwritten, !leader.frame.isEmpty {
-          try write(&leader)
+        if mustWrite || leader.unwrittenSizeBytes >= mostUnwritten, leader.hasUnwritten {
+          try write(&leader, isAwaited: mustWrite && group != nil)
           times.local = clock.bootNanoseconds
         }
         if let group {
@@ -110,7 +111,7 @@ extension CommitPipeline {
           leader.note(times)
           deliveredSlot.store(slot.rawValue, ordering: .releasing)
         }
-        unwritten = leader.frame.isEmpty ? 0 : leader.frame.paddedSizeBytes
+        unwritten = leader.unwrittenSizeBytes
         wrote = leader.hasWritten
         leader.hasWritten = false
       } catch { failure = error }
@@ -122,12 +123,40 @@ extension CommitPipeline {
     finish(group, wrote: wrote, unwritten: unwritten, begun: times.built)
   }
 
+  /// Returns its size.
+  private func buildRecord(_ group: CommitGroup, _ leader: inout Leader) -> Int {
+    leader.buildJoined()
+    let header = unsafe leader.sequencer.appendGroup(
+      group.batches.payload, transactionCount: group.batches.transactionCount, time: group.time,
+      chosen: leader.durable, to: leader.frame)
+    precondition(header.firstVersion == group.batches.firstVersion, "versions of the log and the sequencer agree")
+    return header.recordSizeBytes
+  }
+
+  /// Not beside followers of changes: they tell of each commit's time, the same from memory and from the files.
+  private func mayJoin(_ group: CommitGroup) -> Bool {
+    options.joinsUnsynced && group.batches.count <= JoinedGroups.largestGroupSizeBytes
+      && !recentGroups.isWanted.load(ordering: .relaxed)
+  }
+
+  /// Gives a group the slot of those before it, or else the next.
+  private func join(_ group: CommitGroup, _ leader: inout Leader) throws(LogError) {
+    let chosen = group.chosen(leader.lastSlot)
+    var isExtension = false
+    if leader.joined.isOpen(at: group.time) {
+      let machine = try leader.liveMachine
+      do throws(CommitError) { isExtension = try machine.extend(chosen) } catch { throw .poisoned(reason: "\(error)") }
+    }
+    leader.joined.append(chosen, toLast: isExtension)
+  }
+
   /// Writes the frame; everything in it is durable. What is in it has its versions and may be applied: where there is no
   /// space after all, it waits until there is, while new commits are refused.
-  func write(_ leader: inout Leader) throws(LogError) {
+  func write(_ leader: inout Leader, isAwaited: Bool = false) throws(LogError) {
+    leader.buildJoined()
     while true {
       do throws(LogError) {
-        try log.write(leader.frame)
+        try log.write(leader.frame, isAwaited: isAwaited)
         break
       } catch {
         guard case .noSpace = error, closing.load() == 0 else { throw error }
@@ -150,7 +179,6 @@ extension CommitPipeline {
 
   /// Delivers a group, again and again where there is no room for it yet.
   func hand(_ group: CommitGroup, _ slot: Slot, _ leader: inout Leader) throws(LogError) {
-    recentGroups.note(group.chosen(slot))
     while true {
       let machine = try leader.liveMachine
       do throws(CommitError) {
@@ -160,9 +188,7 @@ extension CommitPipeline {
         guard case .diskFull = error else { throw .poisoned(reason: "\(error)") }
       }
       // What makes room is a flush, and a flush waits for the log: nothing may be left unwritten while this waits.
-      if !leader.frame.isEmpty {
-        try write(&leader)
-      }
+      if leader.hasUnwritten { try write(&leader) }
       wakeFlushers()
       if state.withLock({ $0.isStopping }) { throw .closed }
       pauseWord.wait(while: pauseWord.load(), timeoutNanoseconds: 5_000_000)

@@ -106,7 +106,7 @@ extension CommitPipeline {
     var failure: LogError?
     var wrote = false
     leader.withLock { leader in
-      guard !leader.frame.isEmpty else { return }
+      guard leader.hasUnwritten else { return }
       do throws(LogError) {
         try write(&leader)
         leader.hasWritten = false

@@ -25,7 +25,7 @@
 //
 // Transactions that do not ask for durability ("unsynced") are delivered once their record is in the frame in memory; the
 // frame is written with the next durable group, or by the log thread at 1 MiB or after 10 ms: a load makes its next transaction
-// meanwhile. They never overtake a durable one.
+// meanwhile. They never overtake a durable one. Small ones share records (JoinedGroups.swift).
 //
 // 1. Groups are delivered one at a time, in the order of versions.
 // 2. A group that needs durability is delivered only after the frame that ends with it was written. Who asks for durability
@@ -79,6 +79,8 @@ package final class CommitPipeline: CommitLog {
     weak var machine: (any StateMachine)?
     var sequencer: RecordSequencer
     let frame = FrameBuffer(capacitySizeBytes: 256 << 10)
+    /// They come behind what is in the frame.
+    var joined = JoinedGroups()
     var hasStarted = false
     /// Whether a frame was written in this pass.
     var hasWritten = false
@@ -91,6 +93,13 @@ package final class CommitPipeline: CommitLog {
       passes += 1
     }
     var durable: Slot
+
+    var hasUnwritten: Bool { !frame.isEmpty || !joined.isEmpty }
+    var unwrittenSizeBytes: Int { hasUnwritten ? frame.paddedSizeBytes + joined.sizeBytes : 0 }
+    /// That of the last group.
+    var lastSlot: Slot { Slot(sequencer.position.slot.rawValue + joined.slotCount) }
+
+    mutating func buildJoined() { joined.build(&sequencer, chosen: durable, into: frame) }
 
     var liveMachine: any StateMachine {
       get throws(LogError) {

@@ -46,13 +46,15 @@ extension Engine {
 
   /// Before closing: flushes what would take the next opening longer to replay than the rest of it takes. Less is left to the log,
   /// so that a program which opens for each change does not make a table of each.
-  package func shortenReplay() throws(StorageError) {
+  ///
+  /// - Parameter isLogLarge: its files are worth a flush, however little they hold that the tables lack.
+  package func shortenReplay(isLogLarge: Bool) throws(StorageError) {
     let isLong = writer.withLock { writer in
       if writer.active.isEmpty { return !writer.waiting.isEmpty }
       return !writer.waiting.isEmpty || writer.active.usedBytes >= 2 << 20 || loggedSizeBytes(writer) >= 4 << 20
     }
     // A large load would keep who closes waiting for minutes.
-    guard isLong, unflushed().sizeBytes <= 512 << 20 else { return }
+    guard isLong || isLogLarge, unflushed().sizeBytes <= 512 << 20 else { return }
     // The next to open it may keep a history.
     garbageFloor = oldestReadable
     try flush()

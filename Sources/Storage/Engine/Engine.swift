@@ -170,32 +170,55 @@ package final class Engine: Sendable {
           (operations, takesStaged) = unsafe try GroupPayload.survey(payload, transactionCount: transactionCount)
         } catch { throw stop(&writer, .malformedGroup(slot: slot, error)) }
         guard try makeRoom(&writer, slot, operations: operations, payloadSizeBytes: payload.count) else { return false }
-        var staged: [StagedInterval] = []
-        let last = firstVersion.advanced(by: UInt64(transactionCount - 1))
-        do throws(DecodingError) {
-          if takesStaged {
-            staged = unsafe try GroupPayload.stagedIntervals(
-              payload, firstVersion: firstVersion, transactionCount: transactionCount)
-          }
-          let whole = unsafe GroupPayload(payload, firstVersion: firstVersion, transactionCount: transactionCount)
-          var group = unsafe whole
-          while let (version, batch) = unsafe try group.next() { unsafe try writer.active.insert(batch, version) }
-          if takesStaged { gaps.forget(through: last) } else { unsafe try gaps.note(whole, through: last) }
-        } catch { throw stop(&writer, .malformedGroup(slot: slot, error)) }
-        writer.position = (slot, last)
-        if !staged.isEmpty {
-          rotate(&writer, always: true, staged: staged)
-          return true
-        }
-        if writer.active.needsMemory { askForMemory() }
-        // Not only when the next group comes: after a bulk load that may be long, and its memory is held until then.
-        let isFull = writer.active.isFull || isFullOfStaged(writer, groupSizeBytes: payload.count)
-        if isFull && mayRotate(writer) { rotate(&writer) }
+        unsafe try insert(&writer, slot, firstVersion, transactionCount, payload, takesStaged: takesStaged)
         return true
       }
       if isDone { return }
       progress.wait(while: seen, timeoutNanoseconds: 1_000_000_000)
     }
+  }
+
+  /// Inserts more transactions of the slot that was applied last, as `apply` would have with the others. False, and nothing is
+  /// done, where they do not get into the same memtable: tables hold whole slots.
+  package func extend(
+    slot: Slot, firstVersion: Version, transactionCount: Int, payload: UnsafeRawBufferPointer
+  ) throws(StorageError) -> Bool {
+    try writer.withLock { (writer) throws(StorageError) in
+      // What is wrong, `apply` will say.
+      guard writer.failure == nil, slot == writer.position.slot, firstVersion > writer.position.version,
+        slot > (writer.waiting.last?.position ?? writer.flushed).slot, transactionCount > 0, !writer.active.isFull,
+        let (operations, takesStaged) = unsafe try? GroupPayload.survey(payload, transactionCount: transactionCount),
+        !takesStaged, writer.active.hasRoom(operations: operations, payloadSizeBytes: payload.count)
+      else { return false }
+      unsafe try insert(&writer, slot, firstVersion, transactionCount, payload, takesStaged: false)
+      return true
+    }
+  }
+
+  /// Into the active memtable, which has room.
+  @inline(__always)
+  private func insert(
+    _ writer: inout Writer, _ slot: Slot, _ firstVersion: Version, _ transactionCount: Int,
+    _ payload: UnsafeRawBufferPointer, takesStaged: Bool
+  ) throws(StorageError) {
+    var staged: [StagedInterval] = []
+    let last = firstVersion.advanced(by: UInt64(transactionCount - 1))
+    do throws(DecodingError) {
+      if takesStaged {
+        staged = unsafe try GroupPayload.stagedIntervals(
+          payload, firstVersion: firstVersion, transactionCount: transactionCount)
+      }
+      let whole = unsafe GroupPayload(payload, firstVersion: firstVersion, transactionCount: transactionCount)
+      var group = unsafe whole
+      while let (version, batch) = unsafe try group.next() { unsafe try writer.active.insert(batch, version) }
+      if takesStaged { gaps.forget(through: last) } else { unsafe try gaps.note(whole, through: last) }
+    } catch { throw stop(&writer, .malformedGroup(slot: slot, error)) }
+    writer.position = (slot, last)
+    if !staged.isEmpty { return rotate(&writer, always: true, staged: staged) }
+    if writer.active.needsMemory { askForMemory() }
+    // Not only when the next group comes: after a bulk load that may be long, and its memory is held until then.
+    let isFull = writer.active.isFull || isFullOfStaged(writer, groupSizeBytes: payload.count)
+    if isFull && mayRotate(writer) { rotate(&writer) }
   }
 
   private func stop(_ writer: inout Writer, _ failure: StorageError) -> StorageError {

@@ -71,6 +71,14 @@ extension TransactionManager: StateMachine {
     if publishedStamped.isObserved, group.mayBeStamped { publishedStamped.wake() }
   }
 
+  package func extend(_ group: ChosenGroup) throws(CommitError) -> Bool {
+    do throws(StorageError) {
+      return unsafe try engine.extend(
+        slot: group.slot, firstVersion: group.firstVersion, transactionCount: group.transactionCount,
+        payload: group.payload)
+    } catch { throw CommitError(error) }
+  }
+
   /// Applies it unless that was done before.
   @inline(__always)
   private func apply(_ group: ChosenGroup) throws(CommitError) {
