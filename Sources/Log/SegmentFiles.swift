@@ -307,6 +307,8 @@ final class SegmentFiles: Sendable {
       let count = Int(min(UInt64(step), size - offset))
       unsafe try file.write(UnsafeRawBufferPointer(rebasing: Self.zeros.bytes[0..<count]), at: offset)
       try file.writeOut(offset..<offset + UInt64(count))
+      // Else each step takes new pages, and each direct write of a frame has to drop one.
+      file.forget(offset..<offset + UInt64(count))
       let isSyncDue = offset / Self.zeroSyncSizeBytes != (offset + UInt64(count)) / Self.zeroSyncSizeBytes
       offset += UInt64(count)
       guard offset < size else { return true }

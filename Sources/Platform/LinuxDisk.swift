@@ -185,6 +185,11 @@ final class LinuxFile: DiskFile {
     }
   }
 
+  func forget(_ range: Range<UInt64>) {
+    // Only advice. An empty range would mean all of the file.
+    if !range.isEmpty { _ = posix_fadvise(number, off_t(range.lowerBound), off_t(range.count), POSIX_FADV_DONTNEED) }
+  }
+
   func sync() throws(DiskError) {
     while fdatasync(number) != 0 {
       guard errno == EINTR else { throw failure("sync") }
