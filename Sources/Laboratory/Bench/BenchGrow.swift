@@ -56,8 +56,9 @@ struct BenchGrow: ParsableCommand {
     let database = try openForBench(path, options: options)
     let opened = clock.bootNanoseconds
     defer { try? database.close() }
-    let values = BenchValues(sizeBytes: 100)
-    let loaded = try Self.keys.load(database, rows: rows, isDurable: false, value: Array(values[0])) {
+    // Not for who only opens and reads: that is timed from outside.
+    lazy var values = BenchValues(sizeBytes: 100)
+    let loaded = try Self.keys.load(database, rows: rows, isDurable: false, value: Array(repeating: 0, count: 100)) {
       index, value in value.replaceSubrange(0..<100, with: values[UInt64(index)])
     }
     let loadSeconds = Double(clock.bootNanoseconds - opened) / 1e9

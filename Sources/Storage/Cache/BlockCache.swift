@@ -1,5 +1,6 @@
 internal import CSynod
 internal import Encoding
+internal import Platform
 internal import Synchronization
 
 // The cache of blocks: data, index leaves and filters alike, under one strict budget.
@@ -31,10 +32,15 @@ struct BlockIndex {
   fileprivate let bucketMask: UInt64
 
   fileprivate init(bucketCount: Int) {
-    unsafe buckets = .allocate(capacity: bucketCount)
-    for index in 0..<bucketCount { unsafe (buckets + index).initialize(to: Atomic(0)) }
+    // Zeros that nobody touches cost a database that is opened for a moment nothing.
+    unsafe buckets = LargeMemory.map(Self.sizeBytes(bucketCount)).bindMemory(
+      to: Atomic<UInt>.self, capacity: bucketCount)
     unsafe bucketMask = UInt64(bucketCount - 1)
   }
+
+  private static func sizeBytes(_ bucketCount: Int) -> Int { bucketCount * MemoryLayout<Atomic<UInt>>.stride }
+
+  fileprivate func release() { unsafe LargeMemory.unmap(buckets, Self.sizeBytes(Int(bucketMask) + 1)) }
 
   @inline(__always)
   static func hash(_ table: UInt64, _ offset: UInt64) -> UInt64 {
@@ -137,7 +143,7 @@ package final class BlockCache: @unchecked Sendable {
 
   deinit {
     for shard in shards { unsafe shard.state.withLock { unsafe $0.releaseAll() } }
-    unsafe index.buckets.deallocate()
+    unsafe index.release()
   }
 
   static func hash(_ block: UnsafeMutablePointer<CachedBlock>) -> UInt64 {

@@ -18,6 +18,8 @@ internal import Platform
 //    of the first list in which every piece is long enough (Masmano et al., "TLSF: a new dynamic memory allocator for
 //    real-time systems", ECRTS 2004), and gives back what is left of it.
 // 3. The memory lives until its last piece is freed: readers may hold blocks when the cache has gone.
+// 4. While it grows, another thread puts memory behind the next chunks (`backAhead`). Who touches a new one first waits for
+//    milliseconds on a virtual machine (ArenaReserve.swift), and with it all who miss the cache, and their event loops.
 
 /// Hands out pieces of large pages, and takes them back. Any thread.
 ///
@@ -30,6 +32,8 @@ package final class BlockMemory: @unchecked Sendable {
   package static let largestSizeBytes = 256 << 10
   private static let unitCount = chunkSizeBytes / unitSizeBytes
   private static let chunksPerRegion = 16
+  /// So many of the chunks that are taken next may have memory behind them, once so many are in use.
+  package static let chunksAhead = 2
   private static let freeBit: UInt16 = 0x8000
 
   /// Neighbours in a list, in the memory of a free piece.
@@ -49,7 +53,7 @@ package final class BlockMemory: @unchecked Sendable {
   @unsafe
   private struct State: ~Copyable {
     var regions = unsafe [UnsafeMutableRawPointer]()
-    /// Chunks that have nothing in them, and no memory behind them.
+    /// Chunks that have nothing in them, and but for the last `chunksAhead` no memory behind them.
     var unused = unsafe [UnsafeMutableRawPointer]()
     var lists = unsafe [UnsafeMutableRawPointer?](repeating: nil, count: 128)
     /// Which lists have something.
@@ -57,6 +61,11 @@ package final class BlockMemory: @unchecked Sendable {
     /// Whole chunks in the lists.
     var emptyCount = 0
     var pieceCount = 0
+    /// A chunk was taken since `backAhead` ran.
+    var hasGrown = false
+    var keeper: RepeatingThread?
+
+    var chunkCount: Int { unsafe regions.count * chunksPerRegion - unused.count }
   }
 
   /// Every read that misses the cache comes here.
@@ -82,9 +91,7 @@ package final class BlockMemory: @unchecked Sendable {
   }
 
   /// Memory that pieces are cut from, whether they are in use or not.
-  package var chunkCount: Int {
-    unsafe withState { unsafe $0.regions.count * Self.chunksPerRegion - $0.unused.count }
-  }
+  package var chunkCount: Int { unsafe withState { unsafe $0.chunkCount } }
 
   /// Pieces that are in use.
   package var pieceCount: Int { unsafe withState { unsafe $0.pieceCount } }
@@ -94,13 +101,20 @@ package final class BlockMemory: @unchecked Sendable {
     guard sizeBytes <= Self.largestSizeBytes else { return nil }
     let wanted = max(1, (sizeBytes + Self.unitSizeBytes - 1) / Self.unitSizeBytes)
     var isFirst = false
+    var keeper: RepeatingThread?
     let address = unsafe withState { state in
-      let piece = unsafe Self.find(wanted, &state) ?? addChunk(&state)
+      let found = unsafe Self.find(wanted, &state)
+      let piece = unsafe found ?? addChunk(&state)
+      if unsafe found == nil, unsafe state.chunkCount >= Self.chunksAhead {
+        unsafe state.hasGrown = true
+        keeper = unsafe state.keeper
+      }
       unsafe Self.cut(piece, wanted, &state)
       unsafe isFirst = state.pieceCount == 0
       unsafe state.pieceCount += 1
       return UInt(bitPattern: piece)
     }
+    keeper?.wake()
     if isFirst { _ = unsafe Unmanaged.passRetained(self) }
     return unsafe UnsafeMutableRawPointer(bitPattern: address)
   }
@@ -117,6 +131,25 @@ package final class BlockMemory: @unchecked Sendable {
       }
     }
     if isLast { unsafe memory.release() }
+  }
+
+  // MARK: Ahead of need
+
+  /// Has that thread woken whenever it is to call `backAhead`.
+  func setKeeper(_ keeper: RepeatingThread) { unsafe withState { unsafe $0.keeper = keeper } }
+
+  /// Puts memory behind the chunks that are taken next; they may be taken meanwhile. False where it has not grown since.
+  package func backAhead() -> Bool {
+    let chunks: [UInt] = unsafe withState { state in
+      guard unsafe state.hasGrown else { return [] }
+      unsafe state.hasGrown = false
+      if unsafe state.unused.count < Self.chunksAhead { unsafe Self.addRegion(&state) }
+      return unsafe state.unused.suffix(Self.chunksAhead).reversed().map { UInt(bitPattern: $0) }
+    }
+    for chunk in chunks {
+      _ = unsafe LargeMemory.back(UnsafeMutableRawPointer(bitPattern: chunk).unsafelyUnwrapped, Self.chunkSizeBytes)
+    }
+    return !chunks.isEmpty
   }
 
   // MARK: Pieces
@@ -167,7 +200,7 @@ package final class BlockMemory: @unchecked Sendable {
       let chunk = unsafe chunk(of: piece)
       unsafe lengths.deallocate()
       unsafe LargeMemory.discard(chunk, chunkSizeBytes)
-      unsafe state.unused.append(chunk)
+      unsafe state.unused.insert(chunk, at: max(0, state.unused.count - chunksAhead))
       return
     }
     unsafe link(piece, length, &state)
@@ -251,17 +284,17 @@ package final class BlockMemory: @unchecked Sendable {
     return unsafe (head(chunk).pointee.lengths, (piece - chunk) / unitSizeBytes)
   }
 
+  /// Its chunks are taken behind those that are there, the lowest first.
+  private static func addRegion(_ state: inout State) {
+    let region = unsafe LargeMemory.reserve(regionSizeBytes)
+    unsafe state.regions.append(region)
+    let first = unsafe firstChunk(region)
+    for index in 0..<chunksPerRegion { unsafe state.unused.insert(first + index * chunkSizeBytes, at: 0) }
+  }
+
   /// A chunk's whole room as one piece that is in no list.
   private func addChunk(_ state: inout State) -> UnsafeMutableRawPointer {
-    if unsafe state.unused.isEmpty {
-      let region = unsafe LargeMemory.reserve(Self.regionSizeBytes)
-      unsafe state.regions.append(region)
-      let first = unsafe Self.firstChunk(region)
-      // The lowest is taken first.
-      for index in (0..<Self.chunksPerRegion).reversed() {
-        unsafe state.unused.append(first + index * Self.chunkSizeBytes)
-      }
-    }
+    if unsafe state.unused.isEmpty { unsafe Self.addRegion(&state) }
     let chunk = unsafe state.unused.removeLast()
     let lengths = UnsafeMutablePointer<UInt16>.allocate(capacity: Self.unitCount)
     unsafe lengths.initialize(repeating: 0, count: Self.unitCount)

@@ -22,8 +22,9 @@ struct CacheQueues: ~Copyable {
   private(set) var evictions: UInt64 = 0
   private var mainCount = 0
   /// Blocks that left `small` unused: a slot for some bits of the hash, in which a new one overwrites the old. As in the
-  /// paper, only as many are remembered as `main` has blocks: else a second scan would come back as ghosts.
-  private var ghosts = [(hash: UInt64, order: Int)](repeating: (0, 0), count: ghostCount)
+  /// paper, only as many are remembered as `main` has blocks: else a second scan would come back as ghosts. Empty
+  /// until the first leaves.
+  private var ghosts: [(hash: UInt64, order: Int)] = []
   private var ghostOrder = 0
 
   /// A queue through the blocks' own links.
@@ -68,7 +69,7 @@ struct CacheQueues: ~Copyable {
   mutating func push(_ block: UnsafeMutablePointer<CachedBlock>, hash: UInt64) {
     let slot = unsafe Int(truncatingIfNeeded: hash >> 20) & (Self.ghostCount - 1)
     unsafe count += 1
-    if unsafe ghosts[slot].hash == hash && ghostOrder - ghosts[slot].order < max(8, mainCount) {
+    if unsafe !ghosts.isEmpty && ghosts[slot].hash == hash && ghostOrder - ghosts[slot].order < max(8, mainCount) {
       unsafe ghosts[slot] = (0, 0)
       unsafe pushMain(block)
     } else {
@@ -107,6 +108,7 @@ struct CacheQueues: ~Copyable {
           continue
         }
         let hash = unsafe hash(block)
+        if unsafe ghosts.isEmpty { unsafe ghosts = Array(repeating: (0, 0), count: Self.ghostCount) }
         unsafe ghostOrder += 1
         unsafe ghosts[Int(truncatingIfNeeded: hash >> 20) & (Self.ghostCount - 1)] = (hash, ghostOrder)
       } else {

@@ -1,10 +1,10 @@
 internal import Platform
 internal import Synchronization
 
-// Memory for what is about to be written (ArenaReserve.swift says why).
+// Memory for what is about to be written or cached (ArenaReserve.swift says why).
 //
-// A thread that the writer wakes when it comes near the end of what is backed. Nothing depends on it: memory that it did not
-// get to in time is found by whoever touches it, as everywhere.
+// A thread that the writer, or the cache, wakes when it comes near the end of what is backed. Nothing depends on it: memory that
+// it did not get to in time is found by whoever touches it, as everywhere.
 
 extension Engine {
   /// Wakes the keeper, if it does not know yet. Cheap enough for every group.
@@ -43,6 +43,7 @@ extension Engine {
   }
 
   func startKeepingMemory() {
+    store.cache.memory?.setKeeper(memoryKeeper)
     memoryKeeper.start("memory") { [weak self, idle = IdleWatch()] in
       // nil ends the thread: the engine is gone.
       guard let engine = self else { return nil }
@@ -65,6 +66,7 @@ extension Engine {
   /// Finds memory, and returns how long to wait before it is to be looked whether it is needed still.
   private func keepMemoryReady(_ idle: IdleWatch) -> UInt64 {
     let wasAsked = isMemoryAsked.exchange(false, ordering: .acquiringAndReleasing)
+    let hasCacheGrown = store.cache.memory?.backAhead() ?? false
     if wasAsked {
       var active = writer.withLock { $0.active }
       active.prepareNext(in: arenas)
@@ -73,7 +75,7 @@ extension Engine {
         // The writer may have gone on meanwhile, to another memtable even.
         active = writer.withLock { $0.active }
       }
-    } else if arenas.sizeBytes > 0 {
+    } else if !hasCacheGrown, arenas.sizeBytes > 0 {
       let (visible, taken) = (snapshots.visible.load(ordering: .relaxed), arenas.takenCount)
       let isQuiet = idle.visible.exchange(visible, ordering: .relaxed) == visible
       let isUnused = idle.taken.exchange(taken, ordering: .relaxed) == taken

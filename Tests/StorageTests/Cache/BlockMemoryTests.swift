@@ -1,4 +1,5 @@
 import Encoding
+import Glibc
 import Platform
 import Storage
 import Testing
@@ -54,6 +55,31 @@ import Testing
     for piece in pieces { BlockMemory.give(piece.start) }
     // All of it has come together again: one empty chunk is kept.
     #expect(memory.pieceCount == 0)
+    #expect(memory.chunkCount == 1)
+  }
+
+  /// Across regions, and without harm to what is in use. A system that cannot back memory ahead leaves nothing to see.
+  @Test func theNextChunksAreBackedWhileItGrows() throws {
+    let (memory, chunkSizeBytes) = (BlockMemory(), LargeMemory.largePageSizeBytes)
+    let probe = LargeMemory.reserve(4096)
+    defer { LargeMemory.release(probe, 4096) }
+    let canBack = LargeMemory.back(probe, 4096) > 0
+    var pieces: [Piece] = []
+    while memory.chunkCount < 20 {
+      let before = memory.chunkCount
+      let start = try #require(memory.take(200_000))
+      let hasGrown = memory.chunkCount > before
+      if hasGrown, before >= BlockMemory.chunksAhead, canBack {
+        // Its last page: nobody has touched that, where pages are small.
+        var isThere: UInt8 = 0
+        #expect(mincore(start.alignedUp(toMultipleOf: chunkSizeBytes) - 4096, 4096, &isThere) == 0 && isThere & 1 == 1)
+      }
+      pieces.append(Piece(start: start, sizeBytes: 200_000, mark: UInt8(truncatingIfNeeded: pieces.count + 1)))
+      pieces[pieces.count - 1].fill()
+      #expect(memory.backAhead() == (hasGrown && memory.chunkCount >= BlockMemory.chunksAhead))
+    }
+    #expect(pieces.allSatisfy { $0.isWhole })
+    for piece in pieces { BlockMemory.give(piece.start) }
     #expect(memory.chunkCount == 1)
   }
 
