@@ -51,7 +51,9 @@ extension Log {
         return
       }
       // The log leaves a segment that only has its space for one that has room for what is left there.
-      let need = isFilled || ahead.isNeedless && files.hasSpare ? 0 : max(0, room.load(ordering: .acquiring))
+      let left = isFilled ? 0 : max(0, room.load(ordering: .acquiring))
+      // A bulk will use some of that, and its spares are a little shorter than its segments.
+      let need = ahead.isNeedless ? left - left / 8 : left
       guard isWorthFilling(need) else { return }
       try files.prepare(need: need, retained: segmentSizes.sizeBytes, ahead: ahead)
     } catch {}
@@ -67,16 +69,28 @@ extension Log {
   ///
   /// - Returns: the bytes given back; 0 where nothing is left to give.
   package func truncate(through slot: Slot, atMost limitSizeBytes: UInt64) throws(LogError) -> UInt64 {
-    var done: UInt64 = 0
-    while done < limitSizeBytes, let segment = removableSegment(through: slot) {
-      done += segment.fileSizeBytes
-      do throws(DiskError) { try files.recycle(segment, retained: segmentSizes.sizeBytes) } catch {
-        // The log is intact; a segment too many is only space.
-        if error.kind == .io { throw poison(error) }
-        throw .disk(error)
+    try giveBack(through: slot, atMost: limitSizeBytes, recycles: true)
+  }
+
+  private func giveBack(through slot: Slot, atMost limitSizeBytes: UInt64, recycles: Bool) throws(LogError) -> UInt64 {
+    try truncating.withLock { (_) throws(LogError) in
+      var done: UInt64 = 0
+      while done < limitSizeBytes, let segment = removableSegment(through: slot) {
+        done += segment.fileSizeBytes
+        do throws(DiskError) {
+          if recycles {
+            try files.recycle(segment, retained: segmentSizes.sizeBytes)
+          } else {
+            try files.remove(segment)
+          }
+        } catch {
+          // The log is intact; a segment too many is only space.
+          if error.kind == .io { throw poison(error) }
+          throw .disk(error)
+        }
       }
+      return done
     }
-    return done
   }
 
   /// Whether the log's files take much, and nobody follows its changes. Opening reads its segments to their ends.
@@ -86,20 +100,14 @@ extension Log {
   }
 
   /// Goes on in a segment of the smallest size, and gives back all other files. For who closes: no maintenance runs, and no
-  /// record is needed any more. Without space it stays as large as it is.
+  /// record is needed any more. It may end anywhere.
   func shrink() throws(LogError) {
-    do throws(LogError) {
-      try writer.withLock { (writer) throws(LogError) in
-        guard !writer.isNextBegun, !writer.isEndUnknown else { return }
-        try onDisk { () throws(DiskError) in try files.removeUnused() }
-        try files.prepare(need: 0, retained: 0)
-        try changeSegment(&writer, need: 0)
-      }
-      try truncate(through: state.last.slot)
-      try onDisk { () throws(DiskError) in try files.removeSpares() }
-    } catch {
-      guard case .noSpace = error else { throw error }
+    try writer.withLock { (writer) throws(LogError) in
+      guard !writer.isNextBegun, !writer.isEndUnknown else { return }
+      try onDisk { () throws(DiskError) in try files.leaveSmallest() }
+      try changeSegment(&writer, need: 0)
     }
+    _ = try giveBack(through: state.last.slot, atMost: .max, recycles: false)
   }
 
   /// Whether more could be given back, through `slot`, were it not for a reader, or who follows the changes.

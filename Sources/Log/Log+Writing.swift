@@ -8,7 +8,7 @@ extension Log {
   /// Writes a frame: durable on return, or not at all known (`.poisoned` from then on), or, with `.noSpace` and
   /// `.doesNotContinue`, no part of the log. After `.noSpace` it can be given again. The frame can be cleared and used again.
   ///
-  /// - Parameter isAwaited: false where no commit waits for it.
+  /// - Parameter isAwaited: false where it holds only commits that were not to wait for the disk.
   package func write(_ frame: FrameBuffer, isAwaited: Bool = true) throws(LogError) {
     try writer.withLock { (writer) throws(LogError) in try write(frame, &writer, isAwaited: isAwaited) }
   }

@@ -63,6 +63,8 @@ package final class Log: Sendable {
   let superblockFile: Mutex<SuperblockFile>
   let writer: Mutex<Writer>
   let shared: Mutex<Shared>
+  /// Held while segments are given back: two at once could leave a gap.
+  let truncating = Mutex<Void>(())
   /// Bytes that frames can take for certain, were they written one after the other.
   let room: Atomic<Int>
   /// The next segment is to be prepared: this one is not the first, or half full.
@@ -250,9 +252,13 @@ package final class Log: Sendable {
           let file = try files.disk.open(files.path(.spare(id)), .read)
           defer { file.close() }
           let first = try file.readBytes(logBlockSizeBytes, at: 0)
-          files.adopt(
-            spare: .init(
-              id: id, sizeBytes: whole, isRecycled: !first.allSatisfy { $0 == 0 }, isFilled: file.isFilled))
+          let (isRecycled, isFilled) = (!first.allSatisfy { $0 == 0 }, file.isFilled)
+          // It was yet to be cut to what was written of it. Filling would take its header, and leave its frames.
+          guard isFilled || !isRecycled else {
+            try files.disk.remove(files.path(.spare(id)))
+            continue
+          }
+          files.adopt(spare: .init(id: id, sizeBytes: whole, isRecycled: isRecycled, isFilled: isFilled))
         case .filling(let id): try files.disk.remove(files.path(.filling(id)))
         case nil: continue
         }
@@ -285,7 +291,8 @@ package final class Log: Sendable {
     var failure: LogError?
     do throws(LogError) {
       try seal(isClean: true)
-      if let flushed, flushed >= state.last.slot, isWorthShrinking { try shrink() }
+      // A log that stays large is only space.
+      if let flushed, flushed >= state.last.slot, isWorthShrinking { try? shrink() }
       let end = writer.withLock { LogEnd(segment: $0.header.sequence, offset: $0.offset) }
       if superblock.logEnd != end { try updateSuperblock { $0.logEnd = end } }
     } catch { failure = error }

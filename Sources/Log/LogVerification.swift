@@ -113,7 +113,7 @@ package struct LogVerification {
     for file in files {
       switch file.kind {
       case .other: done += file.sizeBytes
-      case .unused: try unused(file.path, isSpare: true)
+      case .unused: try unused(file.path)
       case .segment(let sequence):
         if let before = expected, sequence != before.sequence + 1 {
           add(file.path, 0, "segment \(before.sequence + 1), before this one, is missing")
@@ -150,18 +150,19 @@ package struct LogVerification {
       add(file.path, 0, file.problem ?? "no header")
       done += file.sizeBytes
     } else {
-      try unused(file.path, isSpare: false)
+      try unused(file.path)
     }
   }
 
   /// A file without content: all zeros, unless it was in use before.
-  private mutating func unused(_ path: String, isSpare: Bool) throws(LogError) {
+  private mutating func unused(_ path: String) throws(LogError) {
     let file = try onDisk { () throws(DiskError) in try disk.open(path, .read) }
     defer { file.close() }
     let scanner = try SegmentScanner(file)
     defer { done += scanner.fileSizeBytes }
     switch try scanner.readHeader() {
-    case .header(let header) where isSpare || header.fileSizeBytes <= scanner.fileSizeBytes: return
+    // Of its former use, for which it may have been longer.
+    case .header: return
     case .blank:
       if let block = try scanner.lastNonZeroBlock(from: 0) {
         add(path, block, "a file of zeros is not all zeros", isHarmless: true)

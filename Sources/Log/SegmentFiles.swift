@@ -11,6 +11,8 @@ struct PreparedSegment {
   var isRecycled: Bool
   /// Whether every byte was written once; otherwise it only has its space.
   var isFilled = true
+  /// Where filling goes on.
+  var zeroedSizeBytes: UInt64 = 0
   /// The writer is about to write into it: nobody fills it any more.
   var isClaimed = false
   var file: any DiskFile
@@ -22,14 +24,15 @@ struct PreparedSegment {
 /// needs the next segment, waits for a preparation under way instead of starting another.
 ///
 /// A durable write is quickest into a file whose every byte was written before, so segments are filled with zeros ahead of
-/// need. Where a writer waits, filling would be a stall of up to 64 MiB: then the file system is only asked for the space
-/// (docs/log-format.md).
+/// need. Where a writer waits, filling would be a stall of up to 64 MiB, and a bulk gains nothing by it: then the file system
+/// is only asked for the space (docs/log-format.md).
 final class SegmentFiles: Sendable {
   struct Spare {
     var id: UInt64
     var sizeBytes: UInt64
     var isRecycled: Bool
     var isFilled = true
+    var zeroedSizeBytes: UInt64 = 0
   }
 
   private struct State {
@@ -85,8 +88,6 @@ final class SegmentFiles: Sendable {
   var filledRoomBytes: Int {
     state.withLock { $0.prepared.map { $0.isFilled ? Int($0.sizeBytes) - SegmentHeader.sizeBytes : 0 } ?? 0 }
   }
-
-  var hasSpare: Bool { state.withLock { !$0.spares.isEmpty } }
 
   /// What the prepared segment and the spares take.
   var unusedSizeBytes: UInt64 { state.withLock { $0.spares.reduce($0.prepared?.sizeBytes ?? 0) { $0 + $1.sizeBytes } } }
@@ -180,7 +181,7 @@ final class SegmentFiles: Sendable {
       state.withLock {
         $0.prepared = PreparedSegment(
           sequence: sequence, path: path, sizeBytes: spare.sizeBytes, isRecycled: spare.isRecycled,
-          isFilled: spare.isFilled, file: file)
+          isFilled: spare.isFilled, zeroedSizeBytes: spare.zeroedSizeBytes, file: file)
       }
     } catch {
       throw error.kind == .noSpace ? .noSpace(path: directory, neededSizeBytes: needed) : .disk(error)
@@ -233,10 +234,11 @@ final class SegmentFiles: Sendable {
     }
     let filling = path(.filling(id))
     var isFilled = ahead?.isNeedless == false || size <= UInt64(options.firstSegmentSizeBytes)
+    var zeroed: UInt64 = 0
     do throws(DiskError) {
       let file = try disk.open(filling, .create)
       defer { file.close() }
-      if isFilled { isFilled = try writeZeros(file, size, ahead) }
+      if isFilled { isFilled = try writeZeros(file, from: &zeroed, size, ahead) }
       if !isFilled { try file.allocate(size) }
       try file.sync()
       try disk.rename(filling, to: path(.spare(id)))
@@ -246,7 +248,7 @@ final class SegmentFiles: Sendable {
       do throws(DiskError) { try disk.remove(filling) } catch {}
       throw error
     }
-    return Spare(id: id, sizeBytes: size, isRecycled: false, isFilled: isFilled)
+    return Spare(id: id, sizeBytes: size, isRecycled: false, isFilled: isFilled, zeroedSizeBytes: zeroed)
   }
 
   /// Fills the prepared segment where it lies, if it only has its space: it was made for a large transaction, whose record
@@ -261,11 +263,13 @@ final class SegmentFiles: Sendable {
         return prepared
       }
       guard let found else { return }
-      var isFilled = false
+      var (isFilled, zeroed) = (false, found.zeroedSizeBytes)
       do throws(DiskError) {
         let file = try disk.open(found.path, .readWrite)
         defer { file.close() }
-        do throws(DiskError) { isFilled = try writeZeros(file, found.sizeBytes, ahead) } catch { failure = error }
+        do throws(DiskError) { isFilled = try writeZeros(file, from: &zeroed, found.sizeBytes, ahead) } catch {
+          failure = error
+        }
         // Nothing may come after what the log writes there: also where there was no space for all.
         try file.sync()
       } catch { failure = error }
@@ -273,7 +277,9 @@ final class SegmentFiles: Sendable {
       if let failure, failure.kind != .noSpace { drop(found) }
       state.withLock { state in
         state.isFillingPrepared = false
-        if isFilled, failure == nil { state.prepared?.isFilled = true }
+        guard failure == nil else { return }
+        state.prepared?.isFilled = isFilled
+        state.prepared?.zeroedSizeBytes = zeroed
       }
     }
     if let failure { throw .disk(failure) }
@@ -299,9 +305,10 @@ final class SegmentFiles: Sendable {
   /// own writes are seldom behind it in the device's queue, and never behind much
   /// (docs/performance.md); longer where that is soon enough. False where it was given up,
   /// because somebody came to wait for it, or the log has no use for it.
-  private func writeZeros(_ file: any DiskFile, _ size: UInt64, _ ahead: FillingAhead?) throws(DiskError) -> Bool {
+  private func writeZeros(_ file: any DiskFile, from offset: inout UInt64, _ size: UInt64, _ ahead: FillingAhead?)
+    throws(DiskError) -> Bool
+  {
     let step = ahead != nil ? Self.zeroStepSizeBytes : 1 << 20
-    var offset: UInt64 = 0
     while offset < size {
       let start = LinuxClock().bootNanoseconds
       let count = Int(min(UInt64(step), size - offset))
@@ -360,31 +367,38 @@ final class SegmentFiles: Sendable {
     if let id {
       try disk.rename(segment.path, to: path(.spare(id)))
       try syncDirectory()
-      if size < segment.fileSizeBytes {
-        // Not before it has lost its name: a segment that is shorter than its header says is damaged.
-        let file = try disk.open(path(.spare(id)), .readWrite)
-        defer { file.close() }
-        try file.truncate(to: size)
-        try file.sync()
+      // Not before it has lost its name: a segment that is shorter than its header says is damaged.
+      guard size == segment.fileSizeBytes || (try? cut(path(.spare(id)), to: size)) != nil else {
+        return try disk.remove(path(.spare(id)))
       }
       adopt(spare: Spare(id: id, sizeBytes: size, isRecycled: true))
     } else {
-      try disk.remove(segment.path)
-      try syncDirectory()
+      try remove(segment)
     }
   }
 
-  /// Removes the prepared segment and the spares. Nobody else may be preparing.
-  func removeUnused() throws(DiskError) {
+  func remove(_ segment: SegmentInfo) throws(DiskError) {
+    try disk.remove(segment.path)
+    try syncDirectory()
+  }
+
+  private func cut(_ path: String, to size: UInt64) throws(DiskError) {
+    let file = try disk.open(path, .readWrite)
+    defer { file.close() }
+    try file.truncate(to: size)
+    try file.sync()
+  }
+
+  /// Has one spare of the smallest size take the place of the prepared segment and all spares. Nobody else may be preparing.
+  func leaveSmallest() throws(DiskError) {
+    // First: on a full disk the room that the others have must stay.
+    let smallest = try fill(UInt64(options.firstSegmentSizeBytes), ahead: nil)
+    defer { adopt(spare: smallest) }
     if let prepared = state.withLock({ $0.prepared.take() }) {
       prepared.file.close()
       try disk.remove(prepared.path)
       try syncDirectory()
     }
-    try removeSpares()
-  }
-
-  func removeSpares() throws(DiskError) {
     while let spare = takeSpare(atLeast: 0) { try disk.remove(path(.spare(spare.id))) }
   }
 

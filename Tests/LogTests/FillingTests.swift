@@ -108,7 +108,10 @@ import Testing
     try log.truncate(through: Slot(log.state.last.slot.rawValue - 1))
     let spares = files("spare-")
     #expect(!spares.isEmpty && spares.allSatisfy { $0.suffix(4096).contains { $0 != 0 } })
-    try write(frames: 100, isAwaited: false)
+    for _ in 0..<10 {
+      try write(frames: 10, isAwaited: false)
+      #expect(try LogVerification.verify(dbPath, disk: disk.copy()) == [])
+    }
     #expect(files("spare-").isEmpty && fillings() == 0)
     try write(frames: 60, isAwaited: true)
     #expect(fillings() > 0)

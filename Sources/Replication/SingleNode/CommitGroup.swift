@@ -20,7 +20,7 @@ final class CommitGroup: @unchecked Sendable {
   static let usualCallbackCount = 24
   /// Changes when the group is delivered, has failed, or one of its waiters is to write it.
   let word = FutexWord()
-  /// What its record says of when it was made.
+  /// When it was closed: what its record says, unless it shares one with later groups.
   var time: UInt64 = 0
   /// One waiter has been woken to write it.
   var isPromoted = false

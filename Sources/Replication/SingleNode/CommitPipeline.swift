@@ -23,7 +23,7 @@
 //
 // Waiters sleep on a futex word of their group, so that a finished write wakes those whom it concerns and nobody else.
 //
-// Transactions that do not ask for durability ("unsynced") are delivered once their record is in the frame in memory; the
+// Transactions that do not ask for durability ("unsynced") are delivered once they have a slot, in memory; the
 // frame is written with the next durable group, or by the log thread at 1 MiB or after 10 ms: a load makes its next transaction
 // meanwhile. They never overtake a durable one. Small ones share records (JoinedGroups.swift).
 //
