@@ -53,8 +53,8 @@ struct RestoreCommand: ParsableCommand {
     if let to {
       if let version = UInt64(to) {
         point = .version(version)
-      } else if let date = ISO8601DateFormatter().date(from: to), date.timeIntervalSince1970 >= 0 {
-        point = .time(UInt64(date.timeIntervalSince1970 * 1e9))
+      } else if let time = Self.nanoseconds(to) {
+        point = .time(time)
       } else {
         throw ValidationError("\"\(to)\" is neither a version nor a time such as 2026-01-31T12:00:00Z")
       }
@@ -63,6 +63,19 @@ struct RestoreCommand: ParsableCommand {
       let last = try Database.restore(from: backup, to: path, through: point)
       print("restored to version \(last); every byte was verified")
     }
+  }
+
+  /// The end of the microsecond that a time names: `synod changes` prints no finer ones, and a commit's own time includes it.
+  private static func nanoseconds(_ text: String) -> UInt64? {
+    // The formatter would cut the fraction to milliseconds.
+    let point = text.firstIndex(of: ".") ?? text.endIndex
+    let digits = text[point...].dropFirst().prefix { $0.isASCII && $0.isNumber }
+    guard point == text.endIndex || !digits.isEmpty,
+      let date = ISO8601DateFormatter().date(from: String(text[..<point] + text[digits.endIndex...])),
+      (0..<1e10).contains(date.timeIntervalSince1970),
+      let microseconds = UInt64((String(digits) + "000000").prefix(6))
+    else { return nil }
+    return UInt64(date.timeIntervalSince1970) * 1_000_000_000 + microseconds * 1000 + 999
   }
 }
 

@@ -142,6 +142,23 @@ import Testing
     #expect(dump.output.contains("INSERT INTO t VALUES"))
   }
 
+  @Test func aBackupIsRestoredToTheTimeOfAChange() throws {
+    let backup = scratch.path + "/backup"
+    _ = try run("CREATE TABLE t (a int PRIMARY KEY);\n" + (1...3).map { "INSERT INTO t VALUES (\($0));\n" }.joined())
+    #expect(try Synod.run(["backup", scratch.database, backup]).status == 0)
+    let times = try Synod.run(["changes", scratch.database]).output.matches(of: /"time":"([^"]+)"/).map { String($0.1) }
+    try #require(times.count == 3)
+    for (time, last) in [(times[0], 1), (times[1], 2)] {
+      let copy = scratch.path + "/copy\(last)"
+      let restored = try Synod.run(["restore", backup, copy, "--to", time])
+      #expect(try Synod.run([copy, "SELECT max(a) FROM t"]).output == "\(last)\n", "\(time): \(restored.errors)")
+    }
+    for time in ["2026-01-31T12:00:00.Z", "9999-01-01T00:00:00Z"] {
+      let refused = try Synod.run(["restore", backup, scratch.path + "/none", "--to", time])
+      #expect(refused.errors.contains("neither a version nor a time"), "\(time)")
+    }
+  }
+
   @Test func aServerThatIsNotThereIsAnErrorWithItsAddress() throws {
     let outcome = try Synod.run(["postgres://127.0.0.1:1/x", "SELECT 1"])
     #expect(outcome.status == 1)
