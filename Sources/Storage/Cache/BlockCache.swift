@@ -254,9 +254,6 @@ package final class BlockCache: @unchecked Sendable {
     }
   }
 
-  /// About how much of what it holds was found here since it came, going by one shard.
-  var askedSizeBytes: Int { unsafe shards[0].state.withLock { unsafe $0.askedSizeBytes } * shards.count }
-
   /// What it holds and did. Takes every shard's lock in turn.
   package var statistics: Statistics {
     var result = Statistics()

@@ -12,7 +12,6 @@ struct CacheQueues: ~Copyable {
   private static let ghostCount = 1024
   /// How many used or pinned blocks may go round before an insertion gives up.
   private static let maximumRounds = 256
-  private static let sampleCount = 1024
 
   private var small = unsafe Fifo()
   private var main = unsafe Fifo()
@@ -51,18 +50,6 @@ struct CacheQueues: ~Copyable {
 
   private static func size(_ block: UnsafeMutablePointer<CachedBlock>) -> Int {
     unsafe block.pointee.sizeBytes + CachedBlock.headerSizeBytes
-  }
-
-  /// The bytes of the blocks that were found since they came, estimated from the oldest of `small`.
-  var askedSizeBytes: Int {
-    var (seen, asked) = (0, 0)
-    var next = unsafe small.oldest
-    while let block = unsafe next, unsafe seen < Self.sampleCount {
-      seen += 1
-      if unsafe block.pointee.uses.load(ordering: .relaxed) > 0 { asked += 1 }
-      unsafe next = block.pointee.newer
-    }
-    return unsafe mainSizeBytes + smallSizeBytes / max(1, seen) * asked
   }
 
   /// Adds a block for which there is room.

@@ -203,8 +203,7 @@ package final class TableStore: @unchecked Sendable {
   ) -> TableOutput {
     TableOutput(
       disk: disk, directory: tablesDirectory, options: fittingTableOptions, deletions: deletions, limits: limits,
-      pace: options.pace, allowance: fillsCache ? CacheAllowance(cache, leastSizeBytes: options.unaskedSizeBytes) : nil,
-      nextNumber: { [self] in takeTableNumber() })
+      pace: options.pace, cache: fillsCache ? cache : nil, nextNumber: { [self] in takeTableNumber() })
   }
 
   /// Adds the tables of one flush to level 0, newer than all that are there, and moves the flushed position, in one edit.

@@ -5,8 +5,6 @@ package struct TableStoreOptions: Sendable {
   package var table = TableOptions()
   /// The strict budget of cached blocks, indexes and filters, and of what open tables hold.
   package var blockCacheSizeBytes = 256 << 20
-  /// What flushes leave in a cache that nobody uses (CacheAllowance.swift).
-  package var unaskedSizeBytes = 16 << 20
   package var compaction = CompactionOptions()
   /// A manifest longer than this, and than four times its state, is replaced.
   package var manifestRotationSizeBytes: UInt64 = 1 << 20

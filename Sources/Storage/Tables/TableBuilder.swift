@@ -16,8 +16,8 @@ package final class TableBuilder {
   private let file: any DiskFile
   private let options: TableOptions
   private let pace: Pace?
-  /// Its cache gets the blocks as they are written; nil: whoever reads them has to load them.
-  private let allowance: CacheAllowance?
+  /// Gets the blocks as they are written; nil: whoever reads them has to load them.
+  private let cache: BlockCache?
   /// Data blocks whose entries are so long on average are left to their readers. Each would spare one or two rows a miss, for
   /// the room of dozens; and commits wait while the cache's new pages are cleared (PageChoice.swift).
   private static let uncachedEntrySizeBytes = 2 << 10
@@ -63,15 +63,14 @@ package final class TableBuilder {
 
   /// Creates the file.
   package init(
-    disk: any Disk, path: String, number: UInt64, options: TableOptions, pace: Pace? = nil,
-    allowance: CacheAllowance? = nil
+    disk: any Disk, path: String, number: UInt64, options: TableOptions, pace: Pace? = nil, cache: BlockCache? = nil
   ) throws(StorageError) {
     self.disk = disk
     self.path = path
     self.number = number
     self.options = options
     self.pace = pace
-    self.allowance = allowance
+    self.cache = cache
     let data = BlockBuilder(restartInterval: options.restartInterval)
     lastKey = data.lastKey
     self.data = data
@@ -223,10 +222,10 @@ package final class TableBuilder {
     metadata.minimumVersion = min(metadata.minimumVersion, Version(low))
     metadata.maximumVersion = max(metadata.maximumVersion, Version(high))
     let isLarge = data.estimatedSizeBytes >= 2 * options.blockSizeBytes
-    let isShort = data.estimatedSizeBytes < data.count * Self.uncachedEntrySizeBytes
+    let isKept = data.estimatedSizeBytes < data.count * Self.uncachedEntrySizeBytes
     block.removeAll()
     data.finish(into: &block)
-    let handle = try writeData(isKept: isShort && allowance?.takes(block.count) == true)
+    let handle = try writeData(isKept: isKept)
     waiting = IndexEntry(handle: handle, minimumVersion: low, maximumVersion: high, isLarge: isLarge)
   }
 
@@ -338,7 +337,7 @@ package final class TableBuilder {
   /// Writes `block`, and gives it to the cache.
   private func writeAndKeep(mayCompress: Bool = true) throws(StorageError) -> BlockHandle {
     let handle = try writeBlock(mayCompress: mayCompress)
-    guard let cache = allowance?.cache else { return handle }
+    guard let cache else { return handle }
     let copy = unsafe CachedBlock.allocate(
       table: number, offset: handle.offset, sizeBytes: block.count, in: cache.memory)
     unsafe block.bytes.withUnsafeBytes { bytes in

@@ -31,7 +31,7 @@ package final class TableOutput {
   private let options: TableOptions
   private let limits: Limits
   private let pace: Pace?
-  private let allowance: CacheAllowance?
+  private let cache: BlockCache?
   private let nextNumber: () -> UInt64
   private var deletions: [RangeDeletionBuilder.OwnedFragment]
   private var nextDeletion = 0
@@ -53,19 +53,18 @@ package final class TableOutput {
   ///   - directory: the folder of tables.
   ///   - deletions: all range deletions of the output.
   ///   - pace: asked after every step of writing.
-  ///   - allowance: what may stay in the cache; nil for what is not likely to be read soon.
+  ///   - cache: gets what is written; nil for what is not likely to be read soon.
   ///   - nextNumber: hands out table numbers.
   package init(
     disk: any Disk, directory: String, options: TableOptions, deletions: RangeDeletions = .empty,
-    limits: Limits = Limits(), pace: Pace? = nil, allowance: CacheAllowance? = nil,
-    nextNumber: @escaping () -> UInt64
+    limits: Limits = Limits(), pace: Pace? = nil, cache: BlockCache? = nil, nextNumber: @escaping () -> UInt64
   ) {
     self.disk = disk
     self.directory = directory
     self.options = options
     self.limits = limits
     self.pace = pace
-    self.allowance = allowance
+    self.cache = cache
     self.nextNumber = nextNumber
     self.deletions = (0..<deletions.count).map { index in
       let fragment = unsafe deletions[index]
@@ -119,8 +118,7 @@ package final class TableOutput {
     if let builder { return builder }
     let number = nextNumber()
     let path = "\(directory)/\(TableFormat.fileName(number))"
-    let new = try TableBuilder(
-      disk: disk, path: path, number: number, options: options, pace: pace, allowance: allowance)
+    let new = try TableBuilder(disk: disk, path: path, number: number, options: options, pace: pace, cache: cache)
     paths.append(path)
     builder = new
     return new

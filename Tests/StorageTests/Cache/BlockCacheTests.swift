@@ -6,24 +6,16 @@ import Testing
 
 @Suite struct BlockCacheTests {
   /// A store of one level with `count` keys, and a cache of the given size.
-  static func makeStore(
-    _ count: Int, cacheSizeBytes: Int, fillsCache: Bool = false, unaskedSizeBytes: Int = 16 << 20
-  ) throws -> TableStore {
+  static func makeStore(_ count: Int, cacheSizeBytes: Int, fillsCache: Bool = false) throws -> TableStore {
     let disk = SimulatedDisk(seed: 1)
     try disk.createDirectory("/db")
     var options = TableStoreOptions()
     options.table.blockSizeBytes = 512
     options.table.indexBlockSizeBytes = 1024
     options.blockCacheSizeBytes = cacheSizeBytes
-    options.unaskedSizeBytes = unaskedSizeBytes
     let store = try TableStore.open("/db", disk: disk, options: options)
-    try flush(0..<count, into: store, fillsCache: fillsCache)
-    return store
-  }
-
-  static func flush(_ numbers: Range<Int>, into store: TableStore, fillsCache: Bool) throws {
     let output = store.makeOutput(fillsCache: fillsCache)
-    for number in numbers {
+    for number in 0..<count {
       try Self.key(number).withUnsafeBytes { key in
         try Array(repeating: UInt8(truncatingIfNeeded: number), count: 100).withUnsafeBytes {
           try output.add(key, Version(1), .put, $0)
@@ -31,6 +23,7 @@ import Testing
       }
     }
     try store.install(flush: output.finish(), position: FlushedPosition(slot: Slot(1), version: Version(1)))
+    return store
   }
 
   static func key(_ number: Int) -> [UInt8] {
@@ -66,19 +59,6 @@ import Testing
           == Array(repeating: UInt8(truncatingIfNeeded: number), count: 100))
     }
     #expect(store.cache.statistics.misses == 0)
-  }
-
-  @Test func whatNobodyAsksForDoesNotFillIt() throws {
-    let store = try Self.makeStore(4000, cacheSizeBytes: 4 << 20, fillsCache: true, unaskedSizeBytes: 100_000)
-    defer { store.close() }
-    try Self.flush(4000..<8000, into: store, fillsCache: true)
-    // Indexes and filters stay in any case.
-    #expect((100_000..<300_000).contains(store.cache.statistics.sizeBytes))
-    for number in 0..<4000 { _ = try StoreHarness.get(store, Self.key(number), at: Version(1)) }
-    try Self.flush(8000..<12_000, into: store, fillsCache: true)
-    let misses = store.cache.statistics.misses
-    for number in 8000..<12_000 { #expect(try StoreHarness.get(store, Self.key(number), at: Version(1)) != nil) }
-    #expect(store.cache.statistics.misses == misses)
   }
 
   /// Whether they were used once or often; and a cursor that stands on one reads on.
