@@ -67,7 +67,7 @@ struct RestoreCommand: ParsableCommand {
 
   /// The end of the microsecond that a time names: `synod changes` prints no finer ones, and a commit's own time includes it.
   private static func nanoseconds(_ text: String) -> UInt64? {
-    // The formatter would cut the fraction to milliseconds.
+    // The formatter would cut the fraction to milliseconds. The bound on seconds keeps their nanoseconds within 64 bits.
     let point = text.firstIndex(of: ".") ?? text.endIndex
     let digits = text[point...].dropFirst().prefix { $0.isASCII && $0.isNumber }
     guard point == text.endIndex || !digits.isEmpty,

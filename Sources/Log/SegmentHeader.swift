@@ -2,7 +2,7 @@
 //
 //   %016x.log     a segment by its sequence number; the one after the newest may be prepared ahead: its header then is
 //                 all zeros or that of the file's former use, for which it may have been longer
-//   spare-%016x   a file ready to become a segment: all zeros, or what was written of a segment no longer needed
+//   spare-%016x   a file ready to become a segment: all zeros, or what was written of a segment that was given back
 //   filling-%016x a spare being filled; removed when the database is opened
 //
 //   offset size field

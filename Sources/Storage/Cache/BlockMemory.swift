@@ -147,6 +147,7 @@ package final class BlockMemory: @unchecked Sendable {
       return unsafe state.unused.suffix(Self.chunksAhead).reversed().map { UInt(bitPattern: $0) }
     }
     for chunk in chunks {
+      // Never zero: it lies in a region, which stays mapped as long as this object lives.
       _ = unsafe LargeMemory.back(UnsafeMutableRawPointer(bitPattern: chunk).unsafelyUnwrapped, Self.chunkSizeBytes)
     }
     return !chunks.isEmpty
