@@ -157,7 +157,7 @@ package final class BlockCache: @unchecked Sendable {
   @discardableResult
   func insert(_ block: UnsafeMutablePointer<CachedBlock>, isMiss: Bool = true) -> Bool {
     if isMiss { _ = misses.wrappingAdd(1, ordering: .relaxed) }
-    let size = unsafe block.pointee.sizeBytes + CachedBlock.headerSizeBytes
+    let size = unsafe block.pointee.memorySizeBytes
     let capacity = max(0, capacityBytes - reserved.load(ordering: .relaxed)) / shards.count
     guard size <= capacity / 2 else { return false }
     let hash = unsafe BlockIndex.hash(block.pointee.table, block.pointee.offset)

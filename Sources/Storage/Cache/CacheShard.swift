@@ -49,7 +49,7 @@ struct CacheQueues: ~Copyable {
   }
 
   private static func size(_ block: UnsafeMutablePointer<CachedBlock>) -> Int {
-    unsafe block.pointee.sizeBytes + CachedBlock.headerSizeBytes
+    unsafe block.pointee.memorySizeBytes
   }
 
   /// Adds a block for which there is room.

@@ -4,6 +4,7 @@ internal import Synchronization
 //
 //   -64  header (one cache line): references, use counter, key, size, links of the cache
 //     0  the block's bytes
+//        behind those of an index leaf its hints (BlockHints.swift)
 //
 // References: one of the cache while the block is in it, and one of each pin. Whoever takes the last one away frees.
 
@@ -19,6 +20,7 @@ struct CachedBlock: ~Copyable {
   var queue: Queue
   /// Whether its memory is a `BlockMemory`'s.
   let isPiece: Bool
+  let hasHints: Bool
   let table: UInt64
   let offset: UInt64
   let sizeBytes: Int
@@ -32,11 +34,12 @@ struct CachedBlock: ~Copyable {
 
   enum Queue: UInt8 { case none, small, main }
 
-  private init(table: UInt64, offset: UInt64, sizeBytes: Int, isPiece: Bool) {
+  private init(table: UInt64, offset: UInt64, sizeBytes: Int, isPiece: Bool, hasHints: Bool) {
     unsafe references = Atomic(1)
     unsafe uses = Atomic(0)
     unsafe queue = .none
     unsafe self.isPiece = isPiece
+    unsafe self.hasHints = hasHints
     unsafe self.table = table
     unsafe self.offset = offset
     unsafe self.sizeBytes = sizeBytes
@@ -45,17 +48,25 @@ struct CachedBlock: ~Copyable {
     unsafe older = nil
   }
 
+  /// With its header and hints.
+  var memorySizeBytes: Int { unsafe Self.memorySizeBytes(sizeBytes, hasHints: hasHints) }
+
+  private static func memorySizeBytes(_ sizeBytes: Int, hasHints: Bool) -> Int {
+    unsafe headerSizeBytes + (hasHints ? BlockHints.end(sizeBytes) : sizeBytes)
+  }
+
   /// A new block with one reference and uninitialised bytes, in `memory` where it has a piece for it.
   static func allocate(
-    table: UInt64, offset: UInt64, sizeBytes: Int, in memory: BlockMemory? = nil
+    table: UInt64, offset: UInt64, sizeBytes: Int, hasHints: Bool = false, in memory: BlockMemory? = nil
   ) -> UnsafeMutablePointer<CachedBlock> {
     precondition(unsafe MemoryLayout<CachedBlock>.size <= headerSizeBytes)
-    let count = unsafe headerSizeBytes + sizeBytes
+    let count = unsafe memorySizeBytes(sizeBytes, hasHints: hasHints)
     let piece = unsafe memory?.take(count)
     let place = unsafe piece ?? UnsafeMutableRawPointer.allocate(byteCount: count, alignment: 128)
     let block = unsafe place.bindMemory(to: CachedBlock.self, capacity: 1)
     unsafe block.initialize(
-      to: CachedBlock(table: table, offset: offset, sizeBytes: sizeBytes, isPiece: piece != nil))
+      to: CachedBlock(table: table, offset: offset, sizeBytes: sizeBytes, isPiece: piece != nil, hasHints: hasHints))
+    unsafe BlockHints(of: block).clear()
     return unsafe block
   }
 }

@@ -12,7 +12,9 @@ struct BlockReader {
   let memory: BlockMemory?
 
   /// The block in memory, with one reference that is the caller's.
-  func read(_ handle: BlockHandle, _ what: String) throws(StorageError) -> UnsafeMutablePointer<CachedBlock> {
+  func read(_ handle: BlockHandle, _ what: String, hasHints: Bool = false) throws(StorageError) -> UnsafeMutablePointer<
+    CachedBlock
+  > {
     let size = Int(handle.sizeBytes)
     guard size >= TableFormat.trailerSizeBytes, handle.offset <= dataEnd, UInt64(size) <= dataEnd - handle.offset else {
       throw damage(handle.offset, "\(what) (its handle leads beyond the file's end)")
@@ -23,12 +25,12 @@ struct BlockReader {
       let got = unsafe try file.read(into: raw, at: handle.offset)
       guard got == size else { throw DiskError(.io, operation: "read all of a block of", path: file.path) }
     } catch { throw .disk(error) }
-    return unsafe try unpack(UnsafeRawBufferPointer(raw), handle, what)
+    return unsafe try unpack(UnsafeRawBufferPointer(raw), handle, what, hasHints: hasHints)
   }
 
   /// Checks the bytes of a block as they are on disk, and makes the block.
   func unpack(
-    _ raw: UnsafeRawBufferPointer, _ handle: BlockHandle, _ what: String
+    _ raw: UnsafeRawBufferPointer, _ handle: BlockHandle, _ what: String, hasHints: Bool = false
   ) throws(StorageError) -> UnsafeMutablePointer<CachedBlock> {
     let payload = raw.count - TableFormat.trailerSizeBytes
     let actual = unsafe xxh3(UnsafeRawBufferPointer(rebasing: raw[..<(payload + 5)]))
@@ -45,7 +47,8 @@ struct BlockReader {
     guard codec <= TableFormat.codecLZ4, size <= most, size <= TableFormat.maximumBlockSizeBytes,
       codec == TableFormat.codecLZ4 || size == payload
     else { throw damage(handle.offset, "\(what) (codec \(codec), \(size) bytes from \(payload))") }
-    let block = unsafe CachedBlock.allocate(table: table, offset: handle.offset, sizeBytes: size, in: memory)
+    let block = unsafe CachedBlock.allocate(
+      table: table, offset: handle.offset, sizeBytes: size, hasHints: hasHints, in: memory)
     let source = unsafe UnsafeRawBufferPointer(rebasing: raw[..<payload])
     let target = unsafe UnsafeMutableRawBufferPointer(start: block.bytes, count: size)
     if codec == TableFormat.codecRaw {

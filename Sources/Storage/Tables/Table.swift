@@ -223,15 +223,17 @@ package final class Table: @unchecked Sendable {
     let leafChild = unsafe try child(root, rootEntry, ofRoot: true, abridged: abridged)
     if leafChild.minimumVersion > version.rawValue || leafChild.maximumVersion <= floor { return unsafe .absent }
     if let hash, try !mayContain(hash, leafChild.filter) { return unsafe .absent }
-    let leaf = unsafe try view(cached(leafChild.handle, .leaf), leafChild.handle, .leaf)
+    let leafBlock = unsafe try cached(leafChild.handle, .leaf)
+    let leaf = unsafe try view(leafBlock, leafChild.handle, .leaf)
     let place = unsafe leaf.restartsBefore(key, version.rawValue)
+    let hints = unsafe BlockHints(of: leafBlock)
+    // Who looks for newer versions only mostly ends at the leaf's entry.
+    if floor == 0, let likely = unsafe hints[place] { unsafe prefetch(likely, leaf, place, for: key) }
     guard let leafEntry = unsafe leaf.indexEntry(place) else { return unsafe .absent }
     let dataChild = unsafe try child(leaf, leafEntry, ofRoot: false)
     if dataChild.minimumVersion > version.rawValue || dataChild.maximumVersion <= floor { return unsafe .absent }
-    if let fraction = unsafe leaf.fraction(of: key, before: place) {
-      prefetch(dataChild.handle, around: fraction)
-    }
     let block = unsafe try cached(dataChild.handle, .data)
+    unsafe hints.note(block, at: place)
     let data = unsafe try view(block, dataChild.handle, .data)
     let found = unsafe data.find(key, version.rawValue)
     switch found.outcome {
@@ -251,8 +253,9 @@ package final class Table: @unchecked Sendable {
   /// Asks for a data block's arrays, and with them for the entries that they will name if its keys are evenly spread, as serial and
   /// random ones are: one wait for memory instead of two.
   @inline(__always)
-  private func prefetch(_ handle: BlockHandle, around fraction: Float) {
-    guard let block = unsafe index.prefetchBlock(number, handle.offset) else { return }
+  private func prefetch(_ block: UnsafeRawPointer, _ leaf: BlockView, _ entry: Int, for key: UnsafeRawBufferPointer) {
+    for line in 0..<4 { unsafe synod_prefetch(block + line &* 64) }
+    guard unsafe entry < leaf.restartCount, let fraction = unsafe leaf.fraction(of: key, before: entry) else { return }
     let place = Int(fraction * Float(TableOptions.usualBlockSizeBytes)) &+ 128
     // A search begins at the restart before its key: this reaches it where rows have a hundred bytes.
     for line in stride(from: max(place &- 896, 256), to: place &+ 256, by: 64) {
@@ -367,7 +370,7 @@ package final class Table: @unchecked Sendable {
   @inline(never)
   private func load(_ handle: BlockHandle, _ kind: BlockKind) throws(StorageError) -> UnsafeMutablePointer<CachedBlock>
   {
-    let block = unsafe try reader.read(handle, kind.name)
+    let block = unsafe try reader.read(handle, kind.name, hasHints: kind == .leaf)
     if unsafe cache.insert(block) {
       // The cache's reference keeps it: should another thread evict it now, then not before this thread's section has ended.
       unsafe block.release()
@@ -402,7 +405,7 @@ package final class Table: @unchecked Sendable {
   /// The block with a reference of the caller's own. `fillsCache`: keep it for others (compactions do not).
   func pinned(_ handle: BlockHandle, _ kind: BlockKind, fillsCache: Bool) throws(StorageError) -> BlockPin {
     if let cached = pinnedFromCache(handle) { return cached }
-    let block = unsafe try reader.read(handle, kind.name)
+    let block = unsafe try reader.read(handle, kind.name, hasHints: kind == .leaf)
     if fillsCache { unsafe cache.insert(block) }
     return unsafe BlockPin(owning: block)
   }

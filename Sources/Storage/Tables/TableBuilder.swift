@@ -302,7 +302,7 @@ package final class TableBuilder {
   private func writeLeaf() throws(StorageError) -> BlockHandle {
     block.removeAll()
     leaf.finish(into: &block)
-    return try writeAndKeep()
+    return try writeAndKeep(hasHints: true)
   }
 
   /// With its blocks; nil where the leaf needs none.
@@ -335,11 +335,11 @@ package final class TableBuilder {
   }
 
   /// Writes `block`, and gives it to the cache.
-  private func writeAndKeep(mayCompress: Bool = true) throws(StorageError) -> BlockHandle {
+  private func writeAndKeep(mayCompress: Bool = true, hasHints: Bool = false) throws(StorageError) -> BlockHandle {
     let handle = try writeBlock(mayCompress: mayCompress)
     guard let cache else { return handle }
     let copy = unsafe CachedBlock.allocate(
-      table: number, offset: handle.offset, sizeBytes: block.count, in: cache.memory)
+      table: number, offset: handle.offset, sizeBytes: block.count, hasHints: hasHints, in: cache.memory)
     unsafe block.bytes.withUnsafeBytes { bytes in
       if let start = bytes.baseAddress { unsafe copy.bytes.copyMemory(from: start, byteCount: bytes.count) }
     }
