@@ -73,21 +73,25 @@ extension Log {
   }
 
   private func giveBack(through slot: Slot, atMost limitSizeBytes: UInt64, recycles: Bool) throws(LogError) -> UInt64 {
-    try truncating.withLock { (_) throws(LogError) in
+    try truncating.withLock { (leaving) throws(LogError) in
       var done: UInt64 = 0
-      while done < limitSizeBytes, let segment = removableSegment(through: slot) {
-        done += segment.fileSizeBytes
-        do throws(DiskError) {
+      do throws(DiskError) {
+        if let segment = leaving { try files.removeWhatIsLeft(of: segment) }
+        leaving = nil
+        while done < limitSizeBytes, let segment = removableSegment(through: slot) {
+          leaving = segment
           if recycles {
             try files.recycle(segment, retained: segmentSizes.sizeBytes)
           } else {
             try files.remove(segment)
           }
-        } catch {
-          // The log is intact; a segment too many is only space.
-          if error.kind == .io { throw poison(error) }
-          throw .disk(error)
+          leaving = nil
+          done += segment.fileSizeBytes
         }
+      } catch {
+        // The log is intact; a segment too many is only space.
+        if error.kind == .io { throw poison(error) }
+        throw .disk(error)
       }
       return done
     }

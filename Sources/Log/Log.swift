@@ -63,8 +63,9 @@ package final class Log: Sendable {
   let superblockFile: Mutex<SuperblockFile>
   let writer: Mutex<Writer>
   let shared: Mutex<Shared>
-  /// Held while segments are given back: two at once could leave a gap.
-  let truncating = Mutex<Void>(())
+  /// Held while segments are given back: two at once could leave a gap. So would the next behind one whose file may not have gone,
+  /// which is kept here.
+  let truncating = Mutex<SegmentInfo?>(nil)
   /// Bytes that frames can take for certain, were they written one after the other.
   let room: Atomic<Int>
   /// The next segment is to be prepared: this one is not the first, or half full.

@@ -382,6 +382,12 @@ final class SegmentFiles: Sendable {
     try syncDirectory()
   }
 
+  /// After `recycle` or `remove` has failed, at whatever step.
+  func removeWhatIsLeft(of segment: SegmentInfo) throws(DiskError) {
+    if try disk.status(segment.path) != nil { try disk.remove(segment.path) }
+    try syncDirectory()
+  }
+
   private func cut(_ path: String, to size: UInt64) throws(DiskError) {
     let file = try disk.open(path, .readWrite)
     defer { file.close() }

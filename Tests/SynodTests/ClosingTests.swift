@@ -52,6 +52,30 @@ import Testing
     }
   }
 
+  /// A log that stays large is only space. A disk that fails is reported.
+  @Test(arguments: [DiskError.Kind.noSpace, .io]) func aFailureToGiveBackLosesNothing(_ kind: DiskError.Kind) throws {
+    let whole = SimulatedDisk(seed: 1)
+    let rehearsed = try filled(whole, commits: 120)
+    whole.setTracing(true)
+    try rehearsed.close()
+    let shrinking = whole.trace.filter { step in
+      step.changesSomething
+        && (step.path.contains("filling-") || step.kind == .remove && step.path.hasPrefix("/db/log/"))
+    }
+    #expect(shrinking.count > 5)
+    for step in shrinking {
+      let disk = SimulatedDisk(seed: 1)
+      let database = try filled(disk, commits: 120)
+      var faults = DiskFaults()
+      faults.plan = { $0 == step ? .error(kind) : nil }
+      disk.setFaults(faults)
+      do { try database.close() } catch { #expect(kind == .io, "\(step): \(error)") }
+      let survivor = disk.survivor(seed: 1)
+      #expect(try LogVerification.verify("/db", disk: survivor).allSatisfy(\.isHarmless), "\(step)")
+      #expect(try Workload.contents(try Workload.open(survivor)) == contents(commits: 120), "\(step)")
+    }
+  }
+
   @Test func whatASlotNeedsStays() throws {
     let disk = SimulatedDisk(seed: 1)
     try filled(disk, commits: 120, first: "SELECT pg_create_logical_replication_slot('s', 'pgoutput')").close()
