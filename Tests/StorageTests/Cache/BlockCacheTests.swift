@@ -49,6 +49,21 @@ import Testing
     if capacity == 0 { #expect(store.cache.statistics.blockCount == 0) }
   }
 
+  /// A leaf remembers where its blocks were, and they come and go under it; past its last key it has no block.
+  @Test(arguments: [false, true]) func blocksAreFoundWhereverTheyLieNow(isFilled: Bool) throws {
+    let store = try Self.makeStore(4000, cacheSizeBytes: 200_000, fillsCache: isFilled)
+    defer { store.close() }
+    for round in 0..<3 {
+      for number in 0..<4010 {
+        let expected = number < 4000 ? Array(repeating: UInt8(truncatingIfNeeded: number), count: 100) : nil
+        #expect(try StoreHarness.get(store, Self.key(number), at: .latest) == expected, "round \(round)")
+        // Keeps the first leaf in the cache, whose other blocks leave it.
+        #expect(try StoreHarness.get(store, Self.key(0), at: .latest)?.count == 100)
+      }
+    }
+    #expect(store.cache.statistics.evictions > 2000)
+  }
+
   /// What was just written is read without the disk.
   @Test func writtenBlocksAreThere() throws {
     let store = try Self.makeStore(4000, cacheSizeBytes: 4 << 20, fillsCache: true)
