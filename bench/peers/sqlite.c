@@ -2,7 +2,7 @@
 //
 //   sqlite commit PATH CLIENTS SECONDS     a row of a 16-byte key and a 100-byte value each
 //   sqlite read PATH ROWS CLIENTS SECONDS  a row by its integer key, prepared
-//   sqlite scan PATH ROWS                  all rows, in order
+//   sqlite scan PATH ROWS                  all rows of a table like that of `synod bench scan`, in order
 //   sqlite load PATH ROWS                  rows with a primary key, in one transaction
 #include "measure.h"
 #include <sqlite3.h>
@@ -88,6 +88,28 @@ static void read_row(struct client *c) {
   sqlite3_reset(l->work);
 }
 
+static void scan(sqlite3 *db) {
+  char make[512];
+  snprintf(
+      make, sizeof make,
+      "CREATE TABLE s (id INTEGER PRIMARY KEY, grp INT NOT NULL, side INT NOT NULL, amount INT NOT NULL, name TEXT NOT NULL);"
+      "WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i + 1 < %llu)"
+      " INSERT INTO s SELECT i, i %% 1000, i * 7919 %% 100000, i * 104729 %% 1000003, 'row ' || i FROM n",
+      (unsigned long long)rows);
+  check(sqlite3_exec(db, make, 0, 0, 0), db);
+  uint64_t start = now_ns(), seen = 0, sum = 0;
+  sqlite3_stmt *s;
+  check(sqlite3_prepare_v2(db, "SELECT id, grp, amount, name FROM s", -1, &s, 0), db);
+  while (sqlite3_step(s) == SQLITE_ROW) {
+    for (int column = 0; column < 3; column++) sum += (uint64_t)sqlite3_column_int64(s, column);
+    sum += sqlite3_column_bytes(s, 3);
+    seen++;
+  }
+  double seconds = (now_ns() - start) / 1e9;
+  if (seen != rows || sum == 0) die("sqlite", "rows are missing");
+  printf("{\"rows\": %llu, \"seconds\": %.6f, \"per_second\": %.1f}\n", (unsigned long long)seen, seconds, seen / seconds);
+}
+
 int main(int count, char **arguments) {
   if (count < 4) die("sqlite", "commit|read|scan|load PATH …");
   path = arguments[2];
@@ -98,26 +120,17 @@ int main(int count, char **arguments) {
   }
   rows = strtoull(arguments[3], 0, 10);
   sqlite3 *db = open_database();
+  if (!strcmp(what, "scan")) {
+    scan(db);
+    return 0;
+  }
   uint64_t start = now_ns();
   load(db);
   double seconds = (now_ns() - start) / 1e9;
   if (!strcmp(what, "load")) {
     printf("{\"rows\": %llu, \"seconds\": %.6f, \"per_second\": %.1f}\n", (unsigned long long)rows, seconds, rows / seconds);
-  } else if (!strcmp(what, "read")) {
-    run_readers(atoi(arguments[4]), atof(arguments[5]), open_read, read_row);
   } else {
-    sqlite3_stmt *s;
-    check(sqlite3_prepare_v2(db, "SELECT id, value FROM r ORDER BY id", -1, &s, 0), db);
-    start = now_ns();
-    uint64_t seen = 0, bytes = 0;
-    while (sqlite3_step(s) == SQLITE_ROW) {
-      bytes += sqlite3_column_bytes(s, 1) + (uint64_t)sqlite3_column_int64(s, 0) % 2;
-      seen++;
-    }
-    seconds = (now_ns() - start) / 1e9;
-    printf(
-      "{\"rows\": %llu, \"bytes\": %llu, \"seconds\": %.6f, \"per_second\": %.1f}\n", (unsigned long long)seen,
-      (unsigned long long)bytes, seconds, seen / seconds);
+    run_readers(atoi(arguments[4]), atof(arguments[5]), open_read, read_row);
   }
   return 0;
 }
