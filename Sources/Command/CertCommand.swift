@@ -6,6 +6,7 @@ internal import Platform
 /// `synod cert`: an authority of one's own, and the certificates that it signs.
 struct Cert: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "cert",
     abstract: "Make certificates for TLS: an authority, nodes, clients.",
     discussion: """
       A cluster needs three things: the authority's certificate (ca.crt) everywhere, a certificate and key for each node, \
@@ -90,6 +91,7 @@ struct Cert: ParsableCommand {
 
   struct Node: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "node",
       abstract: "Make a node's certificate, with every name and address that it is reached by.")
 
     @OptionGroup var place: Place
@@ -118,6 +120,7 @@ struct Cert: ParsableCommand {
 
   struct Client: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "client",
       abstract: "Make a client's certificate, for a role to log in with.")
 
     @OptionGroup var place: Place

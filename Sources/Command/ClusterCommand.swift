@@ -47,6 +47,7 @@ struct ClusterCommand: ParsableCommand {
 
   struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "status",
       abstract: "Every member: its role, addresses, when the leader heard it last, and how far it is behind.",
       discussion: """
         state says whether the member's data was the same as the others' when it was last compared, so many seconds ago \
@@ -65,6 +66,7 @@ struct ClusterCommand: ParsableCommand {
 
   struct Transfer: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "transfer",
       abstract: "Hand leadership over to another voter. Transactions wait for a moment; none fails that ends in time.")
     @OptionGroup var target: Target
     @Option(help: ArgumentHelp("The node that is to lead. (default: the voter that is furthest)", valueName: "node"))
@@ -79,6 +81,7 @@ struct ClusterCommand: ParsableCommand {
 
   struct Remove: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "remove",
       abstract: "Remove a node for good: it votes no more, and its id is never used again.",
       discussion: "Refused where too few of the others are there to go on without it.")
     @OptionGroup var target: Target
@@ -92,6 +95,7 @@ struct ClusterCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "add",
       abstract:
         "Say how to start a node that joins. Nodes add themselves; the leader makes them voters when they are up to date."
     )
@@ -111,6 +115,7 @@ struct ClusterCommand: ParsableCommand {
 
   struct Found: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "found",
       abstract: "Make a single node's database, or a restored backup, the first node of a cluster.",
       discussion: """
         The database must not be open. Its files stay as they are; cluster and node get ids of their own, so that another copy \
@@ -135,6 +140,7 @@ struct ClusterCommand: ParsableCommand {
 
   struct Recover: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "recover",
       abstract: "Make a new cluster from one node's directory, after a quorum was lost for good.",
       discussion: """
         Only when the other nodes will never come back: what they had acknowledged and this one had not received is lost. \

@@ -7,6 +7,7 @@ internal import Storage
 /// `synod inspect …`: what is in the files, for people; the database is not opened and nothing is changed.
 struct Inspect: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "inspect",
     abstract: "Look into a database's files without opening it.",
     subcommands: [InspectLog.self, InspectTable.self, InspectManifest.self])
 }

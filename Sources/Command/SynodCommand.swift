@@ -5,6 +5,8 @@ internal import Platform
 internal import Synod
 
 /// The `synod` executable.
+///
+/// Each command says its `commandName`: to find one from its type searches all conformances of the program, at every start.
 @main
 struct SynodCommand: ParsableCommand {
   static let version = Database.version

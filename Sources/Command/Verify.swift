@@ -9,6 +9,7 @@ internal import Synod
 /// `synod verify PATH`: reads every byte of the database, or of the backup, and names every damage.
 struct Verify: ParsableCommand {
   static let configuration = CommandConfiguration(
+    commandName: "verify",
     abstract: "Read every byte of a database or a backup and name what is damaged, by file and offset.",
     discussion: """
       A database must not be open. Nothing is changed. The exit status is 0 where all is well, 1 where something is \

@@ -24,6 +24,7 @@ struct ConfigCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "show",
       abstract: "List every setting with its unit and range, its value and where that comes from.")
     @OptionGroup var given: Given
 
@@ -49,7 +50,8 @@ struct ConfigCommand: ParsableCommand {
   }
 
   struct Check: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Fail where `synod serve` would not take its settings.")
+    static let configuration = CommandConfiguration(
+      commandName: "check", abstract: "Fail where `synod serve` would not take its settings.")
     @OptionGroup var given: Given
 
     func run() throws {

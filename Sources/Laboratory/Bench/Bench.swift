@@ -9,6 +9,7 @@ func checkLoad(clients: Int, seconds: Double) throws {
 /// `synod bench …`: workloads with their peers' names, so that figures can be compared.
 package struct Bench: ParsableCommand {
   package static let configuration = CommandConfiguration(
+    commandName: "bench",
     abstract: "Measure commits, reads, transactions, scans and isolation on this machine.",
     subcommands: [
       BenchCommit.self, BenchRead.self, BenchTPCB.self, BenchScan.self, BenchSSI.self, BenchCatchUp.self,

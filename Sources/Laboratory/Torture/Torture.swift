@@ -13,6 +13,7 @@ internal import Synod
 /// 3. what is there is a prefix: n transactions mean numbers 1 to n.
 package struct Torture: ParsableCommand {
   package static let configuration = CommandConfiguration(
+    commandName: "torture",
     abstract: "Kill a writing process (kill -9) again and again and check that no acknowledged commit is lost.")
 
   @Option(help: "The database; made if it is not there.")
