@@ -14,18 +14,15 @@ extension ReplicatedLog {
   func diskLoop() {
     while true {
       let seen = diskWord.load()
-      // Where nothing waits this came to look after the seal, and need not wait for whoever writes.
-      let outcome =
-        isDiskBusy.load(ordering: .acquiring)
-        ? writing.withLock { frame in writeWaiting(frame, atMost: .max) } : .nothing
-      switch outcome {
+      let isLast = isStopping.load(ordering: .acquiring)
+      switch writeAll(waiting: isLast) {
       case .wrote:
         if isDeliveryDue { isDiskBusy.load(ordering: .acquiring) ? wakeDelivery() : deliverHere() }
         continue
       case .failed: return
       case .nothing: break
       }
-      if isStopping.load(ordering: .acquiring) { return }
+      if isLast { return }
       var until = UInt64.max
       if isUnsealed.load(ordering: .acquiring) {
         until = lastWriteEnd.load(ordering: .relaxed) &+ options.sealDelayNanoseconds
@@ -46,6 +43,16 @@ extension ReplicatedLog {
       }
       sleepDisk(until, seen)
     }
+  }
+
+  /// Who is in `writeHere` wakes the disk's thread for what he leaves. To wait for him would spin on a processor that others
+  /// need, and take his next write from him.
+  ///
+  /// - Parameter waiting: all the same, because the thread is about to end.
+  private func writeAll(waiting: Bool) -> Written {
+    guard isDiskBusy.load(ordering: .acquiring) else { return .nothing }
+    if waiting { return writing.withLock { frame in writeWaiting(frame, atMost: .max) } }
+    return writing.withLockIfAvailable { frame in writeWaiting(frame, atMost: .max) } ?? .nothing
   }
 
   /// Sleeps until `until` or the end of a hold, which it then ends. Who begins a hold sees how long this sleeps, or this sees
