@@ -134,7 +134,7 @@ final class NearestSource: TableSource {
   private func read(_ keys: [Bytes]) throws(SQLError) {
     ahead.forgetList()
     for (place, key) in keys.enumerated() {
-      let row = unsafe try ahead.row(key, at: place, before: keys.count, transaction, abridged) { other, _ in
+      let row = unsafe try ahead.row(key, at: place, before: keys.count, Uncounted(transaction), abridged) { other, _ in
         keys[other]
       }
       if try take(row, key) { try keep(key) }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -27,7 +28,7 @@ struct RowsAhead {
   ///   - other: any key of the list, in the arena unless it lasts as long as the list.
   @inline(__always)
   mutating func row(
-    _ key: Bytes, at place: Int, before end: Int, _ transaction: Transaction, _ abridged: AbridgedReading,
+    _ key: Bytes, at place: Int, before end: Int, _ transaction: Uncounted<Transaction>, _ abridged: AbridgedReading,
     other: (Int, Arena) throws(SQLError) -> Bytes
   ) throws(SQLError) -> Bytes? {
     defer { count &+= 1 }
@@ -35,17 +36,25 @@ struct RowsAhead {
       let end = min(end, place &+ reach)
       guard end &- place >= Self.leastKeys else {
         return unsafe try sqlErrors { () throws(TransactionError) in
-          unsafe try transaction.get(key.buffer, abridged: abridged.isOn)
+          unsafe try transaction.use { (own) throws(TransactionError) in
+            unsafe try own.get(key.buffer, abridged: abridged.isOn)
+          }
         }
         .map { unsafe Bytes($0) }
       }
-      try lookUp(place..<end, transaction, abridged: abridged.isOn, other)
+      unsafe try transaction.use { (own) throws(SQLError) in
+        try lookUp(place..<end, own, abridged: abridged.isOn, other)
+      }
     }
     // There are places only behind `lookUp`.
-    let (lookups, index) = (unsafe sought.unsafelyUnwrapped.lookups, place &- places.lowerBound)
-    assert(unsafe Bytes(lookups.key(index)).equals(key), "the list has changed without `forgetList`")
-    return unsafe try sqlErrors { () throws(TransactionError) in
-      unsafe try transaction.get(index, of: lookups, abridged: abridged.isOn)
+    let index = place &- places.lowerBound
+    return unsafe try Uncounted(sought.unsafelyUnwrapped.lookups).use { (lookups) throws(SQLError) in
+      assert(unsafe Bytes(lookups.key(index)).equals(key), "the list has changed without `forgetList`")
+      return unsafe try sqlErrors { () throws(TransactionError) in
+        unsafe try transaction.use { (own) throws(TransactionError) in
+          unsafe try own.get(index, of: lookups, abridged: abridged.isOn)
+        }
+      }
     }
     .map { unsafe Bytes($0) }
   }

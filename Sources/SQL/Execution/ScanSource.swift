@@ -157,6 +157,14 @@ class TableSource: EvaluatingSource {
     return unsafe row.map { unsafe Bytes($0) }
   }
 
+  /// What `neighbours` has under a key; a property must keep them.
+  @inline(__always)
+  final func row(under key: Bytes, among neighbours: Uncounted<NeighbourRows>?) throws(SQLError) -> Bytes? {
+    unsafe try neighbours?.use { (neighbours) throws(SQLError) in
+      unsafe try Uncounted(transaction).use { (own) throws(SQLError) in try neighbours.row(key, own) }
+    }
+  }
+
   /// Reads the row of a key; false if there is none, or the filter does not let it pass.
   @inline(__always)
   final func fetch(_ key: Bytes) throws(SQLError) -> Bool { try accept(fetched: row(under: key), under: key) }
@@ -257,7 +265,7 @@ final class PointSource: TableSource {
   @inline(never)
   private func neighbour(_ key: Bytes) throws(SQLError) -> Bytes? {
     if neighbours == nil, plan.scan.asOf == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
-    return unsafe try neighbours?.row(key, transaction)
+    return unsafe try row(under: key, among: neighbours.uncounted)
   }
 
   override func close() { (fetchCount, neighbours) = (0, nil) }
@@ -283,7 +291,7 @@ final class KeyListSource: TableSource {
       arena.reset()
       try spend(Planner.Cost.fetch)
       let key = Bytes.with(keys[position - 1], arena.copy)
-      let row = unsafe try ahead.row(key, at: position - 1, before: keys.count, transaction, abridged) {
+      let row = unsafe try ahead.row(key, at: position - 1, before: keys.count, Uncounted(transaction), abridged) {
         Bytes.with(keys[$0], $1.copy)
       }
       if try accept(fetched: row, under: key) { return true }
@@ -555,12 +563,12 @@ final class IndexScanSource: TableSource {
     if fetchCount > NeighbourRows.leastRows &+ 4 &* min(nextRange &- 1, NeighbourRows.leastRows) {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, abridged) }
       try tick(Int32(Planner.Cost.neighbour - 1))
-      if let row = unsafe try neighbours?.row(rowKey.bytes, transaction) { return try accept(row) }
+      if let row = unsafe try row(under: rowKey.bytes, among: neighbours.uncounted) { return try accept(row) }
     }
     try spend(Planner.Cost.fetch)
     // A filter on entries is not tried ahead, since it may fail: it is expected to go on as it has.
     let end = unsafe entryFilter == nil ? rowCount : min(rowCount, place &+ passedInARow / 2)
-    let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, transaction, abridged) {
+    let row = unsafe try ahead.row(rowKey.bytes, at: place, before: end, Uncounted(transaction), abridged) {
       (other, keys) throws(SQLError) in
       unsafe try IndexEntry.rowKey(
         Bytes(rows.value(other)), key: Bytes(rows.key(other)), table: plan.scan.table.storage, in: keys)

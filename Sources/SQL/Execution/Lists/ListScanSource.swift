@@ -160,10 +160,10 @@ final class ListScanSource: TableSource {
     fetchCount &+= 1
     if fetchCount > NeighbourRows.leastRows, !isStreamed {
       if neighbours == nil { neighbours = NeighbourRows(plan.scan.table.storage, tester.abridged) }
-      if let row = unsafe try neighbours?.row(key, transaction) { return row }
+      if let row = unsafe try row(under: key, among: neighbours.uncounted) { return row }
     }
     try spend(Planner.Cost.fetch)
-    let row = unsafe try ahead.row(key, at: place, before: found.count, transaction, tester.abridged) {
+    let row = unsafe try ahead.row(key, at: place, before: found.count, Uncounted(transaction), tester.abridged) {
       $1.copy(reader.key(of: found[$0]))
     }
     guard let row else { throw IndexEntry.missingRow(plan) }
