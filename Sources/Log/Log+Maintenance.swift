@@ -76,7 +76,7 @@ extension Log {
     try truncating.withLock { (leaving) throws(LogError) in
       var done: UInt64 = 0
       do throws(DiskError) {
-        if let segment = leaving { try files.removeWhatIsLeft(of: segment) }
+        if let segment = leaving { try files.removeWhatIsLeft(at: segment.path) }
         leaving = nil
         while done < limitSizeBytes, let segment = removableSegment(through: slot) {
           leaving = segment

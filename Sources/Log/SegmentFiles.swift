@@ -39,6 +39,8 @@ final class SegmentFiles: Sendable {
     var prepared: PreparedSegment?
     /// The prepared segment is being filled where it lies.
     var isFillingPrepared = false
+    /// A file may still be here, under the next segment's name, that was given up after an error.
+    var stray: String?
     var spares: [Spare] = []
     var nextSpare: UInt64 = 1
     /// The number that the next prepared segment gets: one more than the newest in use.
@@ -162,11 +164,15 @@ final class SegmentFiles: Sendable {
         // Ahead of need there was none when it was decided to prepare one. The writer has made this one since, and may be
         // writing into it.
         guard prepared.sizeBytes < needed, ahead == nil else { return (true, nil, 0) }
-        state.prepared = nil
+        (state.prepared, state.stray) = (nil, prepared.path)
         return (false, prepared, prepared.sequence)
       }
       if isDone { return }
-      if let tooSmall { try demote(tooSmall) }
+      if let tooSmall {
+        try demote(tooSmall)
+      } else if let stray = state.withLock({ $0.stray }) {
+        try removeWhatIsLeft(at: stray)
+      }
       let spare: Spare
       if let found = takeSpare(atLeast: needed) {
         spare = found
@@ -175,10 +181,12 @@ final class SegmentFiles: Sendable {
       }
       let path = path(.segment(sequence))
       guard try disk.status(path) == nil else { throw DiskError(.exists, operation: "make", path: path) }
+      state.withLock { $0.stray = path }
       try disk.rename(self.path(.spare(spare.id)), to: path)
       try syncDirectory()
       let file = try disk.open(path, .direct)
       state.withLock {
+        $0.stray = nil
         $0.prepared = PreparedSegment(
           sequence: sequence, path: path, sizeBytes: spare.sizeBytes, isRecycled: spare.isRecycled,
           isFilled: spare.isFilled, zeroedSizeBytes: spare.zeroedSizeBytes, file: file)
@@ -287,9 +295,9 @@ final class SegmentFiles: Sendable {
 
   /// Gives up a prepared segment of which nobody knows any more what is in it.
   private func drop(_ prepared: PreparedSegment) {
-    state.withLock { $0.prepared = nil }
+    state.withLock { ($0.prepared, $0.stray) = (nil, prepared.path) }
     prepared.file.close()
-    // One that stays is in the way of the next, which will say so.
+    // One that stays goes before the next is prepared.
     do throws(DiskError) { try disk.remove(prepared.path) } catch {}
   }
 
@@ -382,9 +390,9 @@ final class SegmentFiles: Sendable {
     try syncDirectory()
   }
 
-  /// After `recycle` or `remove` has failed, at whatever step.
-  func removeWhatIsLeft(of segment: SegmentInfo) throws(DiskError) {
-    if try disk.status(segment.path) != nil { try disk.remove(segment.path) }
+  /// After a file's renaming or removal has failed, at whatever step.
+  func removeWhatIsLeft(at path: String) throws(DiskError) {
+    if try disk.status(path) != nil { try disk.remove(path) }
     try syncDirectory()
   }
 

@@ -120,6 +120,33 @@ import Testing
     #expect(try contents(reopened) == written.filter { $0.key > first })
   }
 
+  /// Whichever step it meets, of a segment that is made ahead or of one that takes a smaller one's place.
+  @Test(arguments: [false, true]) func aPassingLackOfSpaceStopsNoLog(replaces: Bool) throws {
+    func begun(_ disk: SimulatedDisk) throws -> TestWriter {
+      var writer = TestWriter(try Log.open(dbPath, disk: disk, options: smallOptions(first: 6 * 4096)))
+      for _ in 0..<4 { try writer.append([[1]]) }
+      if replaces { writer.log.maintain() }
+      return writer
+    }
+    func prepare(_ log: Log) { if replaces { try? log.makeRoom(100_000) } else { log.maintain() } }
+    let whole = SimulatedDisk(seed: 1)
+    let rehearsed = try begun(whole)
+    whole.setTracing(true)
+    prepare(rehearsed.log)
+    #expect(whole.trace.count { $0.kind == .rename } == (replaces ? 3 : 2))
+    for step in whole.trace {
+      let disk = SimulatedDisk(seed: 1)
+      var writer = try begun(disk)
+      var faults = DiskFaults()
+      faults.plan = { $0 == step ? .error(.noSpace) : nil }
+      disk.setFaults(faults)
+      prepare(writer.log)
+      disk.setFaults(.none)
+      #expect(throws: Never.self, "\(step)") { for _ in 0..<12 { try writer.append([[2]]) } }
+      #expect(try LogTests.withLog(disk.survivor(seed: 1)) { try contents($0).count } == 16, "\(step)")
+    }
+  }
+
   /// So that a log that is opened again knows it, too.
   @Test func theFileItselfTells() throws {
     try withDirectory { directory in
