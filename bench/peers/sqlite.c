@@ -21,7 +21,8 @@ static void check(int code, sqlite3 *db) {
 
 static sqlite3 *open_database(void) {
   sqlite3 *db;
-  check(sqlite3_open(path, &db), NULL);
+  // Each connection is one thread's, as a session of SynodDB is.
+  check(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL), NULL);
   sqlite3_busy_timeout(db, 60000);
   check(sqlite3_exec(db, "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA cache_size=-262144", 0, 0, 0), db);
   return db;
