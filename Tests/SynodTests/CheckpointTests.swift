@@ -5,14 +5,15 @@ import Paxos
 import Platform
 import Replication
 import Simulation
+import Synchronization
 import Synod
 import Testing
 
 /// Nodes that are too far behind for the log, and nodes whose files are damaged.
 @Suite(.serialized) struct CheckpointTests {
   /// A cluster that keeps as little log as it can.
-  private func makeCluster(nodes: Int = 3, seed: UInt64) throws -> TestCluster {
-    let cluster = try TestCluster(nodes: nodes, seed: seed)
+  private func makeCluster(nodes: Int = 3, witnesses: [UInt64] = [], seed: UInt64) throws -> TestCluster {
+    let cluster = try TestCluster(nodes: nodes, witnesses: witnesses, seed: seed)
     cluster.memtableSizeBytes = 256 << 10
     cluster.retainedEntries = 4
     cluster.adjust = { _, setup, tuning in
@@ -161,6 +162,43 @@ import Testing
       try expectEqual(cluster, "power cut at operation \(operation)")
       try cluster.stop(3)
     }
+  }
+
+  /// The log begins behind the checkpoint, and the list of members is never told: as after a power cut, or on a full disk.
+  @Test(arguments: [false, true]) func aNodeStartsThatCouldNotNoteItsCheckpoint(isWitness: Bool) throws {
+    let cluster = try makeCluster(witnesses: isWitness ? [3] : [], seed: 18)
+    defer { cluster.close() }
+    let disk = SimulatedDisk(seed: 18)
+    cluster.disks[3] = disk
+    try cluster.startAll()
+    try leaveBehind(cluster, 3)
+    func members() throws -> Members { try #require(try Members.read(cluster.path(3), disk: disk)) }
+    // Only a list with an incoming checkpoint is longer by so much; those behind it that are shorter again are refused.
+    let usualSizeBytes = try members().encoded().count
+    let hasIncoming = Atomic(false)
+    var faults = DiskFaults()
+    faults.plan = { step in
+      guard step.kind == .write, step.path.hasSuffix("members.new") else { return nil }
+      if step.sizeBytes > usualSizeBytes + 70 {
+        hasIncoming.store(true, ordering: .relaxed)
+        return nil
+      }
+      return hasIncoming.load(ordering: .relaxed) ? .error(.noSpace) : nil
+    }
+    disk.setFaults(faults)
+    try cluster.start(3)
+    try cluster.settle()
+    try fill(try #require(cluster.databases[try cluster.leader()]), 0..<5, "last")
+    try cluster.settle()
+    if !isWitness { try cluster.databases[3]?.flush() }
+    try cluster.stop(3)
+    disk.setFaults(.none)
+    let incoming = try #require(try members().incoming).point.slot
+    #expect(try #require(try members().checkpoint).point.slot < incoming)
+    try cluster.start(3)
+    #expect(try members().checkpoint?.point.slot ?? 0 >= incoming)
+    try fill(try #require(cluster.databases[try cluster.leader()]), 5..<10, "last")
+    if isWitness { try cluster.settle() } else { try expectEqual(cluster) }
   }
 
   // MARK: Damage

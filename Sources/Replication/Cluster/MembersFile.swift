@@ -27,8 +27,8 @@ package import Platform
 //
 // 1. `node` never changes. A node that lost this file is another node.
 // 2. The checkpoint's point only grows, and lies at or below what the tables hold.
-// 3. A checkpoint of another node's is noted as incoming before the tables become it; when the log begins behind it, it is
-//    the checkpoint. After a crash in between the tables tell whether they became it: by their slot and chain.
+// 3. A checkpoint of another node's is noted as incoming before tables or log take it; when the log begins behind it, it is
+//    the checkpoint. After a crash in between they tell whether they took it: by their slot and chain.
 // 4. Who has been a member and is not was removed, and is never taken in again. The log alone does not tell: it may begin
 //    behind the removal.
 
@@ -59,7 +59,7 @@ package struct Members: Hashable, Sendable {
   package var node: NodeID
   package var cluster = ClusterID(high: 0, low: 0)
   package var checkpoint: Checkpoint?
-  /// Of another node; the tables are about to become it, or just have.
+  /// Of another node; tables and log are about to take it, or just have.
   package var incoming: Checkpoint?
   /// Who founded the cluster, ascending: enough to found it again, for a founder that was away at the time.
   package var founders: [Founder] = []

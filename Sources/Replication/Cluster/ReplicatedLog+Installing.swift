@@ -16,6 +16,9 @@ internal import Synchronization
 // A crash before 2 finds the old state; after 2 `adoptIncoming` finds that the state is the incoming checkpoint and carries
 // out what is missing of 4 and 5. Should the replica not take it in 4, since it learnt of more meanwhile, then the log has,
 // or will have, what lies before the point, and the state is merely ahead: `applied` passes over it.
+//
+// A point without state, as a witness gets it, has no 2 and 3. After 4 the log itself tells `adoptIncoming`: also where 5
+// has failed, and the state has gone on since.
 
 extension ReplicatedLog {
   /// Installs what was received, if something was.
@@ -44,10 +47,17 @@ extension ReplicatedLog {
       stopForGood(reason)
       throw InstallFailure(reason: reason)
     }
+    guard description.details == nil || slot >= stateSlot.load(ordering: .acquiring) else {
+      throw InstallFailure(reason: "slot \(slot) is behind this node's own state")
+    }
+    // `members` has room for one.
+    guard !isSwitching.load(ordering: .acquiring) else {
+      throw InstallFailure(reason: "the checkpoint before it is still being installed")
+    }
+    do throws(LogError) { try writeMembers { $0.incoming = checkpoint } } catch {
+      throw InstallFailure(reason: "\(error)")
+    }
     if let details = description.details {
-      guard slot >= stateSlot.load(ordering: .acquiring) else {
-        throw InstallFailure(reason: "slot \(slot) is behind this node's own state")
-      }
       try replaceState(details, description)
     } else if options.keepsState {
       // The point stands for state that is here: see to it that it is in tables.
@@ -56,6 +66,7 @@ extension ReplicatedLog {
       pass(through: slot, description.version)
     }
     let position = LogPosition(slot: Slot(slot), chain: Hash128(checkpoint.point.chain), version: description.version)
+    isSwitching.store(true, ordering: .releasing)
     let isTaken = enter { core -> Bool in
       core.installPosition = position
       return core.replica.install(checkpoint, now: self.now, into: &core.front)
@@ -76,9 +87,6 @@ extension ReplicatedLog {
   private func replaceState(
     _ details: [UInt8], _ description: CheckpointDescription
   ) throws(InstallFailure) {
-    do throws(LogError) {
-      try writeMembers { $0.incoming = description.checkpoint }
-    } catch { throw InstallFailure(reason: "\(error)") }
     let point = description.checkpoint.point
     do throws(CommitError) {
       try state.install(
@@ -107,6 +115,7 @@ extension ReplicatedLog {
 
   /// The log begins behind the checkpoint, durably: the list of members may say so, and what came in may go.
   func finishInstallation(_ checkpoint: Checkpoint?, _ truncation: inout Truncation) {
+    defer { isSwitching.store(false, ordering: .releasing) }
     do throws(LogError) {
       try writeMembers { members in
         if let checkpoint, checkpoint.point.slot > members.checkpoint?.point.slot ?? 0 {
@@ -116,7 +125,7 @@ extension ReplicatedLog {
       }
       if let checkpoint { truncation.through = Slot(checkpoint.point.slot) }
     } catch {
-      // The next start does it.
+      // Whatever writes the list next does it, or the next start.
       return
     }
     Self.removeIncoming(log.directory, disk)
@@ -140,20 +149,22 @@ extension ReplicatedLog {
     try? disk.remove(incoming)
   }
 
-  /// Brings log and list of members in line with a checkpoint that the state became just before a crash.
+  /// Brings log and list of members in line with a checkpoint that was being installed when the node stopped.
   ///
-  /// - Parameter installed: where the state stands, with the chain that an installed checkpoint leaves there.
+  /// - Parameter installed: where the state stands, with the chain that an installed checkpoint leaves there; nil for a node
+  ///   without state.
   package static func adoptIncoming(
-    _ members: inout Members, _ log: Log, installed: LogPosition, disk: any Disk
+    _ members: inout Members, _ log: Log, installed: LogPosition?, disk: any Disk
   ) throws(LogError) {
     guard let incoming = members.incoming else { return }
     let point = incoming.point
-    if installed.slot.rawValue == point.slot, Chain(installed.chain) == point.chain,
-      point.slot > members.checkpoint?.point.slot ?? 0
-    {
-      if log.base.slot.rawValue < point.slot {
-        let keeps = log.chain(at: installed.slot).map { Chain($0) == point.chain } ?? false
-        try log.install(CheckpointMark(position: installed, manifest: 0), keepsLog: keeps)
+    let reached = [log.base, installed].compactMap(\.self).first {
+      $0.slot.rawValue == point.slot && Chain($0.chain) == point.chain
+    }
+    if let reached, point.slot > members.checkpoint?.point.slot ?? 0 {
+      if log.base.slot < reached.slot {
+        let keeps = log.chain(at: reached.slot).map { Chain($0) == point.chain } ?? false
+        try log.install(CheckpointMark(position: reached, manifest: 0), keepsLog: keeps)
       }
       members.checkpoint = incoming
     }

@@ -162,6 +162,8 @@ package final class ReplicatedLog: Sendable {
   /// They take long, and the others have chosen all there is: a group need not wait for them.
   let isDiskOvertaken = Atomic(false)
   let isStopping = Atomic(false)
+  /// The replica was given a checkpoint, and `finishInstallation` is yet to come.
+  let isSwitching = Atomic(false)
   /// The log cannot be written for want of space.
   let isOutOfSpace = Atomic(false)
   /// Held by whoever writes the log, from taking the writes to telling that they are durable: the disk's thread, or one that

@@ -63,6 +63,7 @@ struct ClusterOpening {
   mutating func openEngine(_ options: EngineOptions) throws -> Engine {
     let engine: Engine
     guard keepsState else {
+      try ReplicatedLog.adoptIncoming(&members, log, installed: nil, disk: disk)
       // Nothing is ever applied; whoever asks finds an empty store.
       return try Engine.open("/", disk: MemoryDisk(), options: options)
     }
