@@ -46,8 +46,8 @@ struct RowsAhead {
         try lookUp(place..<end, own, abridged: abridged.isOn, other)
       }
     }
-    // There are places only behind `lookUp`.
     let index = place &- places.lowerBound
+    // There are places only behind `lookUp`.
     return unsafe try Uncounted(sought.unsafelyUnwrapped.lookups).use { (lookups) throws(SQLError) in
       assert(unsafe Bytes(lookups.key(index)).equals(key), "the list has changed without `forgetList`")
       return unsafe try sqlErrors { () throws(TransactionError) in
