@@ -12,9 +12,9 @@ struct BlockReader {
   let memory: BlockMemory?
 
   /// The block in memory, with one reference that is the caller's.
-  func read(_ handle: BlockHandle, _ what: String, hasHints: Bool = false) throws(StorageError) -> UnsafeMutablePointer<
-    CachedBlock
-  > {
+  func read(
+    _ handle: BlockHandle, _ what: String, hasHints: Bool = false
+  ) throws(StorageError) -> UnsafeMutablePointer<CachedBlock> {
     let size = Int(handle.sizeBytes)
     guard size >= TableFormat.trailerSizeBytes, handle.offset <= dataEnd, UInt64(size) <= dataEnd - handle.offset else {
       throw damage(handle.offset, "\(what) (its handle leads beyond the file's end)")
