@@ -325,7 +325,7 @@ final class ClusterServing: ClusterRouting, ClusterProvider {
     if status.diskFailed {
       return member.replication.failureReason.map { "this node stopped: \($0)" } ?? "this node's disk failed"
     }
-    if status.isOutOfSpace { return "this node's disk is full: it takes nothing new until there is space" }
+    if status.isOutOfSpace { return "this node's disk is full, or too many files are open: it takes nothing new" }
     if !status.configuration.isMember(status.node) {
       return
         "this node is no member of the cluster: it is not taken in yet, or was removed, and then should be stopped for good"

@@ -5,8 +5,8 @@ internal import Synchronization
 // Writing frames (Log.swift has the rules), and the room for them.
 
 extension Log {
-  /// Writes a frame: durable on return, or not at all known (`.poisoned` from then on), or, with `.noSpace` and
-  /// `.doesNotContinue`, no part of the log. After `.noSpace` it can be given again. The frame can be cleared and used again.
+  /// Writes a frame: durable on return, or not at all known (`.poisoned` from then on), or, with an error that `isPassing`
+  /// and `.doesNotContinue`, no part of the log. After the first it can be given again. The frame can be cleared and used again.
   ///
   /// - Parameter isAwaited: false where it holds only commits that were not to wait for the disk.
   package func write(_ frame: FrameBuffer, isAwaited: Bool = true) throws(LogError) {
@@ -242,13 +242,18 @@ extension Log {
   private func nextSegment(_ need: Int) throws(LogError) -> PreparedSegment {
     while true {
       if files.preparedRoomBytes < need || files.preparedRoomBytes == 0 {
-        do throws(LogError) { try files.prepare(need: need, retained: segmentSizes.sizeBytes) } catch {
-          if case .disk(let error) = error { throw poison(error) }
-          throw error
-        }
+        try prepareNow(need)
       }
       // None is there where filling it failed.
       if let next = files.claimPrepared() { return next }
+    }
+  }
+
+  private func prepareNow(_ need: Int) throws(LogError) {
+    do throws(LogError) { try files.prepare(need: need, retained: segmentSizes.sizeBytes) } catch {
+      guard case .disk(let cause) = error else { throw error }
+      // Refused where a file or the directory was to be opened: no write is in doubt.
+      throw cause.kind == .tooManyFiles ? .noDescriptors(cause) : poison(cause)
     }
   }
 
@@ -294,10 +299,7 @@ extension Log {
       if writer.isNextBegun { try changeSegment(&writer, need: 0) }
       updateRoom(writer)
       if hasRoom(sizeBytes) { return }
-      do throws(LogError) { try files.prepare(need: sizeBytes, retained: segmentSizes.sizeBytes) } catch {
-        if case .disk(let error) = error { throw poison(error) }
-        throw error
-      }
+      try prepareNow(sizeBytes)
       updateRoom(writer)
     }
   }

@@ -362,8 +362,11 @@ package final class Log: Sendable {
     let path = directory + "/" + Superblock.fileName
     let result: Result<String?, LogError> = superblockFile.withLock { file in
       do throws(LogError) {
-        // What cannot be read cannot be right either.
-        let copies = (try? Superblock.readCopies(path, disk: disk)) ?? []
+        var copies: [Superblock.Copy] = []
+        do throws(LogError) { copies = try Superblock.readCopies(path, disk: disk) } catch {
+          // That says nothing of the file. Otherwise, what cannot be read cannot be right either.
+          if case .disk(let cause) = error, cause.kind == .tooManyFiles { return .success(nil) }
+        }
         let wrong = (0..<Superblock.copyCount).filter { copies.count <= $0 || copies[$0] != .valid(file.current) }
         guard let first = wrong.first else { return .success(nil) }
         try onDisk { () throws(DiskError) in try file.update(file.current) }

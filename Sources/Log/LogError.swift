@@ -16,7 +16,7 @@ package struct LogPlace: Hashable, Sendable, CustomStringConvertible {
   package var description: String { "\(file) at offset \(offset)" }
 }
 
-/// Why the log refused. None is cured by trying the same again, except `noSpace`.
+/// Why the log refused. None is cured by trying the same again, except those that are `isPassing`.
 package indirect enum LogError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The system refused; nothing was lost.
   case disk(DiskError)
@@ -36,6 +36,8 @@ package indirect enum LogError: Error, Hashable, Sendable, CustomStringConvertib
   case poisoned(reason: String)
   /// There is no room for more log; nothing was written. Later appends may succeed.
   case noSpace(path: String, neededSizeBytes: UInt64)
+  /// The process or the system has too many open files for another segment; as `noSpace` otherwise.
+  case noDescriptors(DiskError)
   /// The record asked for is no longer (or not yet) in the log.
   case notInLog(Slot, first: Slot, last: Slot)
   /// What was to be appended does not continue the log.
@@ -64,10 +66,20 @@ package indirect enum LogError: Error, Hashable, Sendable, CustomStringConvertib
     case .noSpace(let path, let needed):
       return
         "no space for \(needed) more bytes of log in \(path). Reading goes on; writing resumes when there is space."
+    case .noDescriptors(let error):
+      return "no file for more log: \(error). Reading goes on; writing resumes when files can be opened."
     case .notInLog(let slot, let first, let last):
       return "slot \(slot.rawValue) is not in the log, which holds \(first.rawValue) to \(last.rawValue)"
     case .doesNotContinue(let reason): return "the record does not continue the log: \(reason)"
     case .closed: return "the log is closed"
+    }
+  }
+
+  /// Whether the log is as before, and the same may succeed later.
+  package var isPassing: Bool {
+    switch self {
+    case .noSpace, .noDescriptors: true
+    default: false
     }
   }
 

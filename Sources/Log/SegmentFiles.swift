@@ -252,8 +252,8 @@ final class SegmentFiles: Sendable {
       try disk.rename(filling, to: path(.spare(id)))
       try syncDirectory()
     } catch {
-      // Best effort: what is left is removed when the database is opened.
-      do throws(DiskError) { try disk.remove(filling) } catch {}
+      // Under either name, or each further attempt would leave another. What stays is seen to when the database is opened.
+      for left in [filling, path(.spare(id))] { try? disk.remove(left) }
       throw error
     }
     return Spare(id: id, sizeBytes: size, isRecycled: false, isFilled: isFilled, zeroedSizeBytes: zeroed)

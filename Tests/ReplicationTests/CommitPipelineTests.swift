@@ -468,9 +468,15 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     #expect(try logged(try Log.open("/db", disk: disk, options: smallLog())) == [[1], [2], [3]])
   }
 
-  @Test func diskFullRefusesTheAppendAndNothingElse() throws {
-    let disk = SimulatedDisk(seed: 1, capacitySizeBytes: 140_000)
+  @Test(arguments: [false, true]) func diskFullRefusesTheAppendAndNothingElse(lacksDescriptors: Bool) throws {
+    let disk = SimulatedDisk(seed: 1, capacitySizeBytes: lacksDescriptors ? nil : 140_000)
     let log = try Log.open("/db", disk: disk, options: smallLog())
+    if lacksDescriptors {
+      try log.makeRoom(100_000)
+      var faults = DiskFaults()
+      faults.plan = { [.open, .create, .syncDirectory].contains($0.kind) ? .error(.tooManyFiles) : nil }
+      disk.setFaults(faults)
+    }
     let deliveries = Deliveries()
     let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: withoutThread()) { deliveries.deliver($0) }
     var count = 0
@@ -493,6 +499,7 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     }
     #expect(refused == 3 && count > 5)
     disk.setCapacity(sizeBytes: nil)
+    disk.setFaults(.none)
     for _ in 0..<20 {
       try pipeline.commit(through: try pipeline.append(batch(count, 3000)))
       count += 1

@@ -257,7 +257,7 @@ extension ReplicatedLog: CommitLog {
     while true {
       let seen = durableWord.load()
       let (isSound, record) = core.withLock { (!$0.replacements.arePending, $0.cache.record(at: chosen)) }
-      let obstacle = isOutOfSpace.load(ordering: .acquiring) ? "its disk is full" : failureReason
+      let obstacle = isOutOfSpace.load(ordering: .acquiring) ? "its log cannot grow" : failureReason
       if isSound, obstacle != nil || record?.isDurable.load(ordering: .acquiring) != false { return }
       if let obstacle { throw .failed("the end of this node's log cannot be replaced: \(obstacle). Ask another node") }
       if isStopping.load(ordering: .acquiring) { throw .closed }

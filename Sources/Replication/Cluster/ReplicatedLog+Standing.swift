@@ -26,7 +26,7 @@ package struct ReplicationStatus: Sendable {
   /// Commits are taken here.
   package var takesCommits: Bool
   package var diskFailed: Bool
-  /// The disk is full: nothing new is written until there is space.
+  /// The disk is full, or too many files are open: nothing new is written until that has passed.
   package var isOutOfSpace: Bool
   /// The state here is damaged or missing, and a peer's checkpoint is on its way.
   package var lacksState: Bool

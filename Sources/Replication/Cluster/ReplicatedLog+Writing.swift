@@ -30,7 +30,7 @@ extension ReplicatedLog {
           // Who writes from here on asks for another seal.
           isUnsealed.store(false, ordering: .sequentiallyConsistent)
           do throws(LogError) { try log.seal() } catch {
-            guard case .noSpace = error else {
+            guard error.isPassing else {
               fail(error)
               continue
             }
@@ -258,13 +258,13 @@ extension ReplicatedLog {
         frame.removeAll()
         if isOutOfSpace.load(ordering: .relaxed) {
           isOutOfSpace.store(false, ordering: .releasing)
-          options.note("there is space for the log again")
+          options.note("there is room for the log again")
         }
         return
       } catch {
-        guard case .noSpace = error, !isStopping.load(ordering: .acquiring) else { throw error }
+        guard error.isPassing, !isStopping.load(ordering: .acquiring) else { throw error }
         if !isOutOfSpace.exchange(true, ordering: .acquiringAndReleasing) {
-          options.note("this node takes nothing new until there is space: \(error)")
+          options.note("this node takes nothing new until there is room: \(error)")
         }
         // The replica sees a stalled disk and hands leadership over.
         durableWord.wait(while: durableWord.load(), timeoutNanoseconds: 100_000_000)

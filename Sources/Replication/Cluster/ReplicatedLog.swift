@@ -164,7 +164,7 @@ package final class ReplicatedLog: Sendable {
   let isStopping = Atomic(false)
   /// The replica was given a checkpoint, and `finishInstallation` is yet to come.
   let isSwitching = Atomic(false)
-  /// The log cannot be written for want of space.
+  /// The log cannot be written for want of space, or of a descriptor.
   let isOutOfSpace = Atomic(false)
   /// Held by whoever writes the log, from taking the writes to telling that they are durable: the disk's thread, or one that
   /// brought them.

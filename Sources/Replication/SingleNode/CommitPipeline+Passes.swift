@@ -159,7 +159,7 @@ extension CommitPipeline {
         try log.write(leader.frame, isAwaited: isAwaited)
         break
       } catch {
-        guard case .noSpace = error, closing.load() == 0 else { throw error }
+        guard error.isPassing, closing.load() == 0 else { throw error }
         closing.wait(while: 0, timeoutNanoseconds: 50_000_000)
       }
     }

@@ -94,7 +94,7 @@ extension CommitPipeline {
         state.withLock { $0.isUnsealed = false }
       } catch {
         // A seal that finds no space is written later.
-        if case .noSpace = error { state.withLock { $0.lastWrite = clock.bootNanoseconds } } else { fail(error) }
+        if error.isPassing { state.withLock { $0.lastWrite = clock.bootNanoseconds } } else { fail(error) }
       }
     }
     state.withLock { $0.isRunning = false }

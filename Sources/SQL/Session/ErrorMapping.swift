@@ -76,7 +76,8 @@ extension SQLError {
       self.init(
         .diskFull, message,
         hint:
-          "Free some space, or drop, truncate or delete in portions and run VACUUM FULL; writes resume by themselves.")
+          "Free some space, or drop, truncate or delete in portions and run VACUUM FULL; where too many files are open, "
+          + "raise that limit. Writes resume by themselves.")
     case .failed(let message): self.init(.ioError, message)
     case .restarted(let message):
       self.init(.serializationFailure, "transaction restarted: \(message)", hint: "Run the transaction again.")
