@@ -281,8 +281,8 @@ final class SegmentFiles: Sendable {
         // Nothing may come after what the log writes there: also where there was no space for all.
         try file.sync()
       } catch { failure = error }
-      // Without space for more it still reads as zeros, and has the room that others were promised.
-      if let failure, failure.kind != .noSpace { drop(found) }
+      // Without space for more, or unopened, it still reads as zeros, and has the room that others were promised.
+      if let failure, failure.kind != .noSpace, failure.kind != .tooManyFiles { drop(found) }
       state.withLock { state in
         state.isFillingPrepared = false
         guard failure == nil else { return }

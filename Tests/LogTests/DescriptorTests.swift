@@ -59,6 +59,19 @@ import Testing
     #expect(try withLog(disk.survivor(seed: 1)) { try contents($0)[slot.rawValue] } == payload)
   }
 
+  @Test func roomThatWasPromisedStays() throws {
+    let disk = SimulatedDisk(seed: 1)
+    var writer = try begun(disk)
+    try writer.log.makeRoom(100_000)
+    disk.setFaults(refusing([.open, .create, .syncDirectory]))
+    disk.setTracing(true)
+    for _ in 0..<12 {
+      writer.log.maintain()
+      try writer.append([[2]])
+    }
+    #expect(disk.trace.contains { $0.kind == .open && $0.path.hasSuffix("2.log") }, "nobody tried to fill it")
+  }
+
   @Test func aSuperblockThatCannotBeOpenedIsNotCalledDamaged() throws {
     let disk = SimulatedDisk(seed: 1)
     let log = try begun(disk).log

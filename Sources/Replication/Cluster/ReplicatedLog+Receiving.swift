@@ -290,8 +290,10 @@ extension ReplicatedLog {
       try output.truncate(to: file.sizeBytes)
       try output.sync()
     }
+    // The check opens it, and this may be the last descriptor.
+    output.close()
     guard isSound(Int(number) - 1, part, details) else {
-      throw TransferFailure(reason: "its file \(file.name) is damaged")
+      throw TransferFailure(reason: "its file \(file.name) is damaged, or cannot be read here")
     }
     try onDisk { () throws(DiskError) in try disk.rename(part, to: path) }
   }

@@ -102,6 +102,8 @@ struct Manifest {
       nextSequence = 1
       chain = 0
       try write(next.edit)
+      // One descriptor at a time. A flush that could write its tables, and never this, would leave them behind with each attempt.
+      close()
       try disk.syncDirectory(directory)
       try replaceCurrent()
     } catch {
@@ -127,6 +129,7 @@ struct Manifest {
     defer { file.close() }
     try file.write(ManifestFormat.encodeCurrent(number), at: 0)
     try file.sync()
+    file.close()
     try disk.rename(draft, to: "\(directory)/CURRENT")
     try disk.syncDirectory(directory)
   }

@@ -31,7 +31,7 @@ final class Scrubber: Sendable {
           if let damage = try? engine?.mendManifest() { log.note("\(damage); it was written anew") }
           log.verifyLog(isOver: { isStopping.load(ordering: .acquiring) }, pace: pace.read)
           let isSound = engine.map { round($0, mender, log, disk, pace) } ?? true
-          // What could not be mended is looked at again soon.
+          // What could not be read or mended is looked at again soon.
           rest(isSound ? pauseNanoseconds : 10_000_000_000)
         }
       }
@@ -84,6 +84,7 @@ final class Scrubber: Sendable {
     for table in pinned.checkpoint.tables where !isStopping.load(ordering: .acquiring) {
       let damage = try? TableStore.verifyCheckpointFile(
         engine.path(of: table), table, disk: disk, progress: pace.read)
+      if damage == nil { isSound = false }
       guard let first = damage?.first else { continue }
       let isMended = mender?.mend(first) { !isStopping.load(ordering: .acquiring) } ?? false
       if !isMended { log.note("a table is damaged, and could not be mended: \(first)") }
