@@ -11,9 +11,13 @@ import time
 import machine
 import mapper
 import sharing
+import turn
 
 LEVELS = {"rc": "read committed", "rr": "repeatable read", "ser": "serializable"}
 SEED = 20260117
+# Seconds that do not count where pgbench has 8 clients or more. Each of its sessions is a new process of PostgreSQL's, with empty
+# caches: starting 128 takes a good part of a second, which a pool of connections pays once.
+WARMING = 1
 
 
 def counted(count, unit):
@@ -479,15 +483,15 @@ def pgbench(
     prefix = os.path.join(world.work, "pgbench_log")
     for old in glob.glob(prefix + ".*"):
         os.remove(old)
-    if world.options.small and not transactions:
-        length = ["-t", "20"]
-    else:
-        length = ["-t", str(transactions)] if transactions else ["-T", str(max(1, round(world.options.seconds * longer)))]
-    cpu, written = server.processor_seconds(), machine.device_bytes(world.work)
-    text = machine.output(
-        ["pgbench", "-n", "-M", mode, "-c", str(clients), "-j", str(min(clients, 4)), *length, "-l", "--log-prefix", prefix,
-         "--random-seed", str(SEED), "--max-tries", "1" if transactions else "10000" if world.options.small else "0", *script], env=environment(server, level))
-    cpu, after = server.processor_seconds() - cpu, machine.device_bytes(world.work)
+    seconds = max(1, round(world.options.seconds * longer))
+    each = transactions or (20 if world.options.small else None)
+    warming = WARMING if clients >= 8 and not each else 0
+    length = ["-t", str(each)] if each else ["-T", str(warming + seconds)]
+    command = [
+        "pgbench", "-n", "-M", mode, "-c", str(clients), "-j", str(min(clients, 4)), *length, "-l", "--log-prefix", prefix,
+        "--random-seed", str(SEED), "--max-tries", "1" if transactions else "10000" if world.options.small else "0", *script]
+    with turn.Turn(server, world.work, warming, seconds) as taken:
+        text = machine.output(command, env=environment(server, level))
 
     def number(pattern):
         found = re.search(pattern, text)
@@ -497,31 +501,16 @@ def pgbench(
     failed = number(r"failed transactions: (\d+)") or 0
     if failed or not done:
         raise RuntimeError(f"pgbench: {failed:.0f} of {done + failed:.0f} transactions failed")
+    latencies, retries = taken.logged(prefix, has_retries=not transactions)
+    count = len(latencies)
     figures = {
-        "per_second": number(r"tps = ([\d.]+)"), "operations": done, "cpu_us": cpu * 1e6 / done,
-        "retries": (number(r"total number of retries: (\d+)") or 0) / done}
-    if written is not None and "-S" not in script and what != "query":
-        figures["bytes"] = (after - written) / done
-    figures.update(percentiles(prefix))
-    return figures
-
-
-def percentiles(prefix):
-    """From pgbench's log: the third field is a transaction's microseconds, retries included."""
-    latencies = []
-    for path in glob.glob(prefix + ".*"):
-        with open(path) as file:
-            for line in file:
-                field = line.split(" ", 3)[2]
-                if field.isdigit():
-                    latencies.append(int(field))
-        os.remove(path)
-    latencies.sort()
-    if not latencies:
-        return {}
-    last = len(latencies) - 1
-    return {name: latencies[int(last * part)] for name, part in
-            (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 1))}
+        "per_second": count / (taken.end.time - taken.start.time) if warming else number(r"tps = ([\d.]+)"),
+        "operations": done, "cpu_us": (taken.end.cpu - taken.start.cpu) * 1e6 / count, "retries": retries / count}
+    if taken.start.written is not None and "-S" not in script and what != "query":
+        figures["bytes"] = (taken.end.written - taken.start.written) / count
+    return figures | {
+        name: latencies[int((count - 1) * part)] for name, part in
+        (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 1))}
 
 
 def shared(world, system, name: str) -> dict:

@@ -135,6 +135,11 @@ int main(int argument_count, char **arguments) {
   for (int i = 0; i < count; i++) {
     connections[i].socket = connect_loopback(atoi(arguments[1]));
     if (speaks_sql) begin_session(&connections[i], arguments[5], arguments[6], value);
+    // A new session of PostgreSQL's fills its caches first, and plans five times before it keeps a plan.
+    for (int warming = 0; warming < 6; warming++) {
+      put(&connections[i], &seed);
+      while (!receive(&connections[i])) {}
+    }
     struct epoll_event event = {.events = EPOLLIN, .data.u32 = i};
     if (epoll_ctl(poller, EPOLL_CTL_ADD, connections[i].socket, &event)) die("puts", "cannot watch a connection");
   }
