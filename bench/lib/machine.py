@@ -116,6 +116,12 @@ def memory_bytes(root):
 def processor_seconds(root):
     """Processor time of a process and all that descend from it, those included that have ended."""
     pids, times = family(root)
+    # One that ends between its parent's reading and its own is in neither: so until none has gone since the reading before.
+    for _ in range(10):
+        before = pids
+        pids, times = family(root)
+        if set(before) <= set(pids):
+            break
     return sum(times.get(pid, 0) for pid in pids) / os.sysconf("SC_CLK_TCK")
 
 
