@@ -5,6 +5,13 @@ package struct DiskOperation: Hashable, Sendable, CustomStringConvertible {
   package enum Kind: String, Hashable, Sendable {
     case open, create, createDirectory, list, status, rename, remove, link, syncDirectory, lock
     case read, write, writeDurably, sync, truncate
+
+    var needsDescriptor: Bool {
+      switch self {
+      case .open, .create, .list, .syncDirectory, .lock: true
+      default: false
+      }
+    }
   }
 
   /// The number of operations that change something before this one: the scale of `crash(atOperation:)`. Operations that

@@ -22,6 +22,7 @@ package final class SimulatedDisk: Disk {
   private let state: Mutex<DiskState>
   private let faults: Mutex<DiskFaults>
   private let capacity: Mutex<UInt64?>
+  private let spareDescriptors = Mutex<Int?>(nil)
 
   package init(seed: UInt64, faults: DiskFaults = .none, capacitySizeBytes: UInt64? = nil) {
     state = Mutex(DiskState(seed: seed))
@@ -71,6 +72,9 @@ package final class SimulatedDisk: Disk {
 
   /// The size of the file system, or nil for no limit.
   package func setCapacity(sizeBytes: UInt64?) { capacity.withLock { $0 = sizeBytes } }
+
+  /// How many more files may be open than are now, or nil for no limit. Listing or syncing a directory needs one meanwhile.
+  package func setSpareDescriptors(_ count: Int?) { spareDescriptors.withLock { $0 = count } }
 
   /// Starts to record operations, or stops.
   package func setTracing(_ isOn: Bool) { state.withLock { $0.trace = isOn ? [] : nil } }
@@ -149,6 +153,7 @@ package final class SimulatedDisk: Disk {
         if state.operationCount == state.crashAtOperation { fault = .crash }
         state.operationCount += 1
       }
+      if kind.needsDescriptor, spareDescriptors.withLock({ $0 ?? 1 }) <= 0 { fault = fault ?? .error(.tooManyFiles) }
       if case .error(let kind) = fault { return .failure(Self.error(kind, operation)) }
       defer { if fault == .crash { state.isCrashed = true } }
       do throws(DiskError) {
@@ -320,6 +325,8 @@ package final class SimulatedDisk: Disk {
     }
     return SimulatedFile(self, inode, path: path, mode: .readWrite, holdsLock: true)
   }
+
+  func countDescriptors(opened count: Int) { spareDescriptors.withLock { $0? -= count } }
 
   func unlock(_ inode: Int) { state.withLock { _ = $0.locked.remove(inode) } }
 

@@ -16,12 +16,14 @@ final class SimulatedFile: DiskFile {
     self.path = path
     self.mode = mode
     self.holdsLock = holdsLock
+    disk.countDescriptors(opened: 1)
   }
 
   deinit { close() }
 
   func close() {
     guard isOpen.exchange(false, ordering: .relaxed) else { return }
+    disk.countDescriptors(opened: -1)
     if holdsLock { disk.unlock(inode) }
   }
 

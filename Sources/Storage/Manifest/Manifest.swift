@@ -3,8 +3,9 @@ internal import Platform
 
 /// The manifest that is being appended to, and its replacement when it cannot be (format: `ManifestFormat.swift`).
 ///
-/// One thread at a time. After an error it is not known whether the edit is durable: whoever called keeps both the files
-/// that it adds and those that it removes. The next `append` then begins a new file, and with that the doubt ends.
+/// One thread at a time. After an error it is not known whether the edit is durable, unless `isEditUnwritten`: whoever called
+/// keeps both the files that it adds and those that it removes. The next `append` then begins a new file, and with that the
+/// doubt ends.
 struct Manifest {
   private let disk: any Disk
   private let directory: String
@@ -16,6 +17,8 @@ struct Manifest {
   private var chain: UInt64
   /// The file must not be appended to: its tail is torn or in doubt, or there is none yet.
   private(set) var mustRotate: Bool
+  /// The last `append` failed before it wrote anything of its edit.
+  private(set) var isEditUnwritten = false
   /// Where the size stood after the first record: rotation pays when the edits outweigh the state.
   private var wholeSizeBytes: UInt64
   private(set) var state: ManifestState
@@ -51,6 +54,7 @@ struct Manifest {
     do throws(DecodingError) { try next.apply(edit) } catch {
       preconditionFailure("an edit that does not apply: \(error)")
     }
+    isEditUnwritten = true
     if mustRotate || end >= max(rotationSizeBytes, 4 * wholeSizeBytes) {
       try rotate(to: next)
     } else {
@@ -80,6 +84,7 @@ struct Manifest {
     let payload = edit.encode()
     let link = ManifestFormat.chain(payload, after: chain)
     let bytes = ManifestFormat.encodeRecord(payload, sequence: nextSequence, manifest: number, chain: link)
+    isEditUnwritten = false
     try file.write(bytes, at: end)
     try file.sync()
     end += UInt64(bytes.count)

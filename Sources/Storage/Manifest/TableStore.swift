@@ -16,9 +16,9 @@ internal import Synchronization
 //   5. the new set is published
 //   6. tables that left are marked; each file goes when the last reader of its table has gone
 //
-// A failure before 4 leaves files that the caller removes. A failure at 4 leaves the edit in doubt: files of both sides
-// are kept until a new manifest is durable, which states one of them. Whatever a crash leaves behind is removed at the
-// next open, when it is known what counts.
+// A failure before 4 leaves files that the caller removes. A failure at 4, once any of it may be written, leaves the edit
+// in doubt: files of both sides are kept until a new manifest is durable, which states one of them. Whatever a crash
+// leaves behind is removed at the next open, when it is known what counts.
 //
 // 1. What is durable is always one set: that before an installation or that after it.
 // 2. A file that some durable manifest may name is not removed.
@@ -373,7 +373,13 @@ package final class TableStore: @unchecked Sendable {
 
   private func append(_ edit: ManifestEdit, _ installation: inout Installation) throws(StorageError) {
     do throws(StorageError) { try installation.manifest.append(edit) } catch {
-      installation.doubtful.formUnion(edit.added.map(\.table.number))
+      let added = Set(edit.added.map(\.table.number))
+      if installation.manifest.isEditUnwritten {
+        // The new tables may have taken the last descriptor: kept, they would pile up with each attempt.
+        remove(added.subtracting(installation.manifest.state.tableNumbers))
+      } else {
+        installation.doubtful.formUnion(added)
+      }
       throw error
     }
     // The manifest is sound, so that nothing is in doubt any more.

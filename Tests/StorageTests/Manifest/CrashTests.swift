@@ -158,6 +158,49 @@ import Testing
     #expect(try history.harness.difference(&history.random, spread: 30) == nil)
   }
 
+  /// Runs `step` with so few spare descriptors, and returns the path that was refused, if any.
+  private func refused(_ history: inout History, spare: Int, _ step: (inout StoreHarness) throws -> Void) throws
+    -> String?
+  {
+    let disk = history.harness.disk
+    disk.setSpareDescriptors(spare)
+    defer { disk.setSpareDescriptors(nil) }
+    do {
+      try step(&history.harness)
+      return nil
+    } catch StorageError.disk(let cause) where cause.kind == .tooManyFiles {
+      let files = disk.paths.filter { $0.hasSuffix(".table") }.count
+      try #require(files == history.harness.store.current.levels.joined().count, "\(cause)")
+      try #require(try Self.problem(history, disk.survivor(seed: UInt64(spare))) == nil, "\(cause)")
+      return cause.path
+    }
+  }
+
+  /// A flush that has just the descriptors for its tables, and a merge that only moves tables, fail at the manifest.
+  @Test func attemptsWithoutDescriptorsLeaveTheFilesAsTheyWere() throws {
+    var history = try History(8, SimulatedDisk(seed: 8))
+    var flushes: [String] = []
+    var merges: [String] = []
+    for round in 0..<8 {
+      history.harness.write(1 + round % 4 * 8, &history.random, spread: 200)
+      history.attempted = history.acknowledged
+      // The manifest of a store that was just opened holds no descriptor.
+      try history.harness.reopen()
+      var spare = 0
+      while let path = try refused(&history, spare: spare, { try $0.flush() }) {
+        flushes.append(path)
+        spare += 1
+      }
+      (history.acknowledged, history.attempted) = (history.harness.version, history.harness.version)
+      repeat {
+        try history.harness.reopen()
+        if let path = try refused(&history, spare: 0, { _ = try $0.store.compactOnce() }) { merges.append(path) }
+      } while try history.harness.store.compactOnce()
+    }
+    #expect(flushes.contains { $0.hasPrefix("/db/MANIFEST") })
+    #expect(merges.contains { $0.hasPrefix("/db/MANIFEST") })
+  }
+
   /// A torn tail of the manifest is not damage; the edit before it counts.
   @Test func aTornTailIsNotDamage() throws {
     var history = try History(3, SimulatedDisk(seed: 3))
