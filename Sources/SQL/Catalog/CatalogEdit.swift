@@ -4,15 +4,19 @@ internal import Values
 
 /// Exactly what makes one catalog of another; nil stands for what goes.
 struct CatalogEdit: Sendable {
-  var entries = SharedMap<ObjectID, CatalogRecords.Entry?>()
+  typealias Entries = SharedMap<ObjectID, CatalogRecords.Entry?>
+
+  var entries = Entries()
   var comments = SharedMap<CatalogSnapshot.CommentKey, String?>()
   var access = SharedMap<AccessKey, AccessList?>()
 
   init() {}
 
   /// What a definition does where these are the access lists.
-  init(_ changes: CatalogChanges, over lists: AccessLists) {
-    for (id, record) in changes.records { entries[id] = .some(record.map { CatalogRecords.Entry($0) }) }
+  ///
+  /// - Parameter encoded: its `entries`, for who has them already.
+  init(_ changes: CatalogChanges, encoded: Entries? = nil, over lists: AccessLists) {
+    entries = encoded ?? changes.entries
     for (key, text) in changes.comments { comments[key] = .some(text) }
     for record in changes.removed { for key in lists.keys(of: record.id) { access[key] = .some(nil) } }
     for (key, list) in changes.access { access[key] = .some(list) }

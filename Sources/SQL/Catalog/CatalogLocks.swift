@@ -27,11 +27,13 @@ struct CatalogLocks {
   init() {}
 
   /// What `changes` of a catalog touch.
-  init(_ changes: CatalogChanges, over catalog: CatalogSnapshot) {
-    for (id, record) in changes.records {
+  ///
+  /// - Parameter encoded: their `entries`, for who has them already.
+  init(_ changes: CatalogChanges, encoded: CatalogEdit.Entries? = nil, over catalog: CatalogSnapshot) {
+    for (id, new) in encoded ?? changes.entries {
       let old = catalog.records.entries[id]
-      add(from: old?.record, to: record)
-      if let record, record != old?.record { add(record.written.named.without(old?.named), catalog) }
+      add(from: old?.record, to: new?.record)
+      if let new, new.record != old?.record { add(new.named.without(old?.named), catalog) }
     }
     for (key, text) in changes.comments where text != nil || catalog.comments[key] != nil {
       add(KeySpace.comment(key.object, key.subobject), .update)

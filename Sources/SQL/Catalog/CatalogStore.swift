@@ -166,6 +166,10 @@ package struct CatalogChanges: Sendable {
   package private(set) var comments: [CatalogSnapshot.CommentKey: String?] = [:]
   package private(set) var access: [AccessKey: AccessList?] = [:]
   package var isEmpty: Bool { records.isEmpty && comments.isEmpty && access.isEmpty }
+  /// Encodes the records.
+  var entries: CatalogEdit.Entries {
+    records.reduce(into: CatalogEdit.Entries()) { $0[$1.key] = .some($1.value.map { CatalogRecords.Entry($0) }) }
+  }
 
   package init() {}
   package mutating func put(_ record: CatalogRecord) { records[record.id] = .some(record) }

@@ -27,6 +27,8 @@ final class HashJoinSource: EvaluatingSource {
   private let probeSlots: [FrameSlot]
   /// Whether the kept rows are the same each time that it is opened. Never in a join that marks or unlinks them.
   private let isSteady: Bool
+  /// Whether the other side is asked for a row first: without one no table is needed.
+  private let peeks: Bool
   private let store: RowStore
   private var chains = HashChains()
   @exclusivity(unchecked) private var hashes: [UInt32] = []
@@ -56,9 +58,12 @@ final class HashJoinSource: EvaluatingSource {
 
   init(
     _ state: ExecutionState, _ kind: JoinKind, _ probe: RowSource, _ build: RowSource, _ keys: [HashKey],
-    _ condition: TypedExpression?, _ buildSlots: [FrameSlot], _ probeSlots: [FrameSlot], isSteady: Bool
+    _ condition: TypedExpression?, _ buildSlots: [FrameSlot], _ probeSlots: [FrameSlot], isSteady: Bool,
+    isProbeCheap: Bool
   ) throws(SQLError) {
     self.kind = kind
+    // One that gives lone left rows reads all of them in any case.
+    peeks = !kind.givesLoneRightRows && (kind.givesLoneLeftRows || isProbeCheap)
     self.isSteady = isSteady
     self.probe = probe
     self.build = build
@@ -89,8 +94,8 @@ final class HashJoinSource: EvaluatingSource {
     spill = nil
     hasPeeked = false
     if isSteady, state.steady.confirm(self) { return try openProbe() }
-    // Such a join reads all of the other side in any case, and needs no table if that has no row.
-    if kind.givesLoneLeftRows, !kind.givesLoneRightRows {
+    for key in joinKeys { key.filter.passAll() }
+    if peeks {
       try probe.open()
       hasPeeked = try probe.next()
       guard hasPeeked else { return isDone = true }
@@ -116,7 +121,6 @@ final class HashJoinSource: EvaluatingSource {
   // MARK: The kept side
 
   private func fill() throws(SQLError) {
-    for key in joinKeys { key.filter.passAll() }
     store.removeAll()
     unsafe hashes.removeAll(keepingCapacity: true)
     try build.open()

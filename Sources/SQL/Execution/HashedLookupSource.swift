@@ -129,7 +129,7 @@ extension ScanPlan {
   }
 
   /// Empty where reading all would give a key's rows in another order, or other rows.
-  fileprivate var hashedEqualities: [Equality] {
+  var hashedEqualities: [Equality] {
     guard path.hasBounds else { return testedEqualities }
     guard let index = path.index ?? scan.table.searchablePrimary, path.equal.count <= index.keys.count,
       path.index == nil || path.isIndexOnly || index.predicate == nil && path.equal.count == index.keys.count

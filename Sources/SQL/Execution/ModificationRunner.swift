@@ -15,7 +15,9 @@ final class ModificationRunner {
   private enum Kind { case insert, update, delete, merge }
   let planned: PlannedModification
   private let kind: Kind
-  private let conflict: BoundInsert.Conflict?
+  /// What each row asks of `BoundInsert.Conflict`, which takes long to copy.
+  private let conflict: (updates: Bool, excluded: FrameSlot)?
+  private let arbiters: Set<ObjectID>?
   // Unsafe: the statement's runner keeps both.
   private unowned(unsafe) let owningState: ExecutionState
   var state: ExecutionState { unsafe owningState }
@@ -121,7 +123,8 @@ final class ModificationRunner {
       if !state.plan.subqueries.isEmpty { state.isViewed = true }
     }
     self.clauses = clauses
-    self.conflict = conflict
+    self.conflict = conflict.map { ($0.update != nil, $0.excluded) }
+    arbiters = conflict?.arbiters
     var assumed: [(index: ObjectID, condition: CompiledExpression)] = []
     for (index, condition) in conflict?.assumed ?? [:] {
       assumed.append((index, try CompiledExpression(condition, asCondition: true)))
@@ -147,7 +150,7 @@ final class ModificationRunner {
 
   /// - Throws: 42P10 where the parameters of ON CONFLICT's WHERE are no index's constants.
   private func chooseArbiters() throws(SQLError) {
-    var arbiters = conflict?.arbiters
+    var arbiters = arbiters
     for (index, condition) in assumed {
       if unsafe try !condition.holds(state.frame, &evaluator.context) { arbiters?.remove(index) }
     }
@@ -244,7 +247,7 @@ final class ModificationRunner {
   /// What the statement does, for its triggers.
   private var events: [TriggerKind] {
     switch kind {
-    case .insert: conflict?.update == nil ? [.insert] : [.insert, .update]
+    case .insert: conflict?.updates == true ? [.insert, .update] : [.insert]
     case .update: [.update]
     case .delete: [.delete]
     case .merge: clauses?.events ?? []
@@ -475,12 +478,12 @@ final class ModificationRunner {
       try after(.insert, old: nil, new: row)
       if members != nil { try collect(.insert, old: nil, new: new) }
       try checkViews()
-      if conflict.update != nil { visited.insert(writer.lastKey) }
+      if conflict.updates { visited.insert(writer.lastKey) }
       if isPart { _ = claim(writer.lastKey) }
       showInserted()
       return true
     }
-    guard conflict.update != nil else { return false }
+    guard conflict.updates else { return false }
     unsafe key.removeAll()
     unsafe key.append(existing)
     // The row must be one that this statement has not touched: PostgreSQL refuses to change a row twice.

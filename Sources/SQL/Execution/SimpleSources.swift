@@ -438,8 +438,11 @@ final class MaterializeSource: RowSource {
   private var generation = -1
   private var settings: UInt64 = 0
   private var isComplete = false
+  /// For where there is a single row.
+  private var documents: [(slot: FrameSlot, repeated: RepeatedDocument)]
 
   init(_ state: ExecutionState, _ input: RowSource, _ slots: [FrameSlot], isSteady: Bool, renewsItself: Bool) {
+    documents = slots.filter { state.plan.slotTypes[$0].id == .jsonb }.map { ($0, RepeatedDocument()) }
     self.renewsItself = renewsItself
     self.input = input
     self.isSteady = isSteady
@@ -455,6 +458,7 @@ final class MaterializeSource: RowSource {
     self.rows = rows
     reader = KeptReader(rows)
     isComplete = false
+    forgetDocuments()
     try input.open()
     (generation, settings) = unsafe (state.generation, state.services.settingsGeneration)
   }
@@ -463,6 +467,12 @@ final class MaterializeSource: RowSource {
     try tick()
     if row < count {
       unsafe try reader.uncounted?.use { (reader) throws(SQLError) in try reader.load(row, frame, slots) }
+      if count == 1, isComplete {
+        for place in documents.indices {
+          let slot = documents[place].slot
+          frame[slot] = documents[place].repeated.given(frame[slot], state.outlines)
+        }
+      }
     } else {
       guard !isComplete else { return false }
       guard try input.next() else {
@@ -483,5 +493,7 @@ final class MaterializeSource: RowSource {
     generation = -1
     rows = nil
     reader = nil
+    forgetDocuments()
   }
+  private func forgetDocuments() { for place in documents.indices { documents[place].repeated = RepeatedDocument() } }
 }

@@ -84,7 +84,7 @@ struct SourceBuilder {
       for key in own { probing.joinKeys.add(key, for: keys[key.place].probe) }
       let join = try HashJoinSource(
         state, kind, try probing.build(probe), try source(of: kept, 1), keys, condition, buildSlots, probeSlots,
-        isSteady: kept.isSteady)
+        isSteady: kept.isSteady, isProbeCheap: 4 * probe.cost < kept.cost)
       if node.maySpareRows { join.spareRows(by: own.filter(\.isTaken)) }
       guard let order = node.keptOrder else { return join }
       let saved = kind == .semi || kind == .anti ? probeSlots : probeSlots + buildSlots

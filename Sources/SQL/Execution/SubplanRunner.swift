@@ -15,6 +15,8 @@ final class SubplanRunner {
   private let evaluator: EvaluatingSource
   private let resultArena = Arena(initialBytes: 128)
   private var constant: [Value]?
+  private let isDocument: Bool
+  private var document = RepeatedDocument()
   /// Of the row that was found last, the columns that nobody has asked for; and what it has read of the rows around.
   private var unread: (values: [Datum?], outer: [Datum]) = ([], [])
   private var isKnown = false
@@ -37,6 +39,7 @@ final class SubplanRunner {
 
   init(_ planned: PlannedSubquery, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
+    isDocument = planned.columns.first?.type.id == .jsonb
     hashed = try planned.keys.map { (keys) throws(SQLError) in try HashedExistence(keys) }
     let nested = state.nestedBase()
     self.nested = nested
@@ -47,6 +50,7 @@ final class SubplanRunner {
     questions = 0
     isKnown = false
     constant = nil
+    document = RepeatedDocument()
     resultArena.reset()
     unread = ([], [])
     (rows, list, extremes) = (nil, nil, nil)
@@ -120,7 +124,10 @@ final class SubplanRunner {
   }
 
   private func scalar(_ context: inout EvaluationContext) throws(SQLError) -> Value {
-    if planned.isConstant { return if let known = constant?[0] { known } else { try row(&context)[0] } }
+    if planned.isConstant {
+      guard let known = constant?[0] else { return try row(&context)[0] }
+      return isDocument ? document.given(known, state.outlines) : known
+    }
     var value = Value.null
     try readRow(into: context.arena) { if $0 == 0 { value = $1 } }
     return value

@@ -163,8 +163,22 @@ extension JoinPlanner {
       where other.cost(of: limit) < node?.cost(of: limit) ?? .infinity {
         node = other
       }
+      // A cursor may be closed after a few rows. If it is not, these lookups become a hash table by themselves.
+      if planner.rowsRead == .byCursor, case .hashJoin? = node?.kind, let whole, var lookups, mayBeHashed(lookups) {
+        (lookups.startup, lookups.cost) = (whole.startup, whole.cost)
+        node = lookups
+      }
     }
     return node.map { part($0, of: join) }
+  }
+
+  /// Whether a loop finds its rows by their primary key, in a way that `HashedLookupSource` can take over.
+  private func mayBeHashed(_ loop: PlanNode) -> Bool {
+    guard planner.mayMemoize, case .nestedLoop(_, _, var inner, _, _) = loop.kind else { return false }
+    if case .memoize(let input, _) = inner.kind { inner = input }
+    guard case .scan(let plan) = inner.kind, plan.path.isPoint, plan.path.index == nil else { return false }
+    return plan.scan.asOf == nil && !plan.scan.isMember && !plan.hashedEqualities.isEmpty
+      && planner.longCost(plan.scan, plan.needed) == 0
   }
 
   /// Whether rows that no lookup asks for can bring neither an error nor a conflict.

@@ -48,7 +48,7 @@ extension Planner {
     return gate
   }
 
-  /// Whether a column is to equal two constants: `state = 'open'` over a view of what is done.
+  /// Whether a column is to equal two constants, or one that its list lacks: `state = 'open'` over a view of what is done.
   func excludeEachOther(_ conditions: [TypedExpression]) -> Bool {
     guard conditions.count > 1 else { return false }
     var known: [FrameSlot: Datum] = [:]
@@ -60,7 +60,16 @@ extension Planner {
       else { continue }
       if let before = known.updateValue(value, forKey: slot), before != value { return true }
     }
-    return false
+    guard !known.isEmpty else { return false }
+    return conditions.contains { condition in
+      guard case .inList(let column, let list, let function, false) = condition.node,
+        let value = column.withoutRelabel.columnSlot.flatMap({ known[$0] })
+      else { return false }
+      return list.allSatisfy { item in
+        item.constantValue.map { $0 != value } == true && ValueOrder(item.type.id) == ValueOrder(column.type.id)
+          && function.comparison(column.type.id, item.type.id) == .equal
+      }
+    }
   }
 }
 

@@ -37,6 +37,7 @@ extension Planner {
       for index in leaves.indices { letLead(&leaves[index], &conditions, by: key) }
     }
     let valuesLeft = useKnownValues(&leaves, &conditions)
+    intersectSubqueries(&leaves, conditions)
     for condition in conditions {
       for leaf in leaves where leaf.kind == .inner {
         if let part = impliedPart(condition, leaf.slots) { conditions.append(part) }

@@ -7,6 +7,8 @@ internal import Values
 //    tenant's rows together, and the join may begin with any of them.
 //
 // Elsewhere an index finds b's rows for a's, and without the equality nothing would connect the two.
+//
+// The other way round, `a.x IN (SELECT x FROM b WHERE x = 9)` asks for 9 in a, and of b only whether it has a row.
 
 /// Two columns of two relations that a condition says are equal.
 private struct Link {
@@ -27,6 +29,7 @@ extension Planner {
 
   /// - Returns: how many different values are left to the other columns of such joins.
   func useKnownValues(_ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression]) -> [FrameSlot: Double] {
+    for index in leaves.indices where leaves[index].kind == .semi { takeValues(outOf: index, &leaves, &conditions) }
     let given = conditions.compactMap(knownValue)
     guard !given.isEmpty, case var links = links(leaves, conditions), links.count <= Self.mostLinks else { return [:] }
     var fixed = [[TypedExpression]](repeating: [], count: leaves.count)
@@ -55,6 +58,34 @@ extension Planner {
     }
     for place in repeated.sorted(by: >) { conditions.remove(at: place) }
     return valuesLeft(links, leaves, fixed)
+  }
+
+  private func takeValues(outOf join: Int, _ leaves: inout [JoinLeaf], _ conditions: inout [TypedExpression]) {
+    let leaf = leaves[join]
+    // What may fail is not asked of more rows than it was.
+    guard !leaf.isLateral, !leaf.on.contains(where: \.mayFail) else { return }
+    let given = (holding(of: leaf.plan) + leaf.on).compactMap(knownValue).filter { !$0.value.mayFail }
+    guard !given.isEmpty, leaf.plan.isRepeatable else { return }
+    for link in links(leaves, []).reversed() where link.join == join {
+      let end = link.ends[0].leaf == join ? 1 : 0
+      guard leaves[link.ends[end].leaf].kind == .inner,
+        let value = given.first(where: { $0.slot == link.ends[1 - end].slot })?.value,
+        let own = equality(link, end, with: value)
+      else { continue }
+      leaves[join].on.remove(at: link.place)
+      if !conditions.contains(where: { $0.isSame(as: own) }) { conditions.append(own) }
+    }
+  }
+
+  /// The conditions that all rows of filters and inner joins have passed.
+  private func holding(of rows: LogicalPlan, depth: Int = 0) -> [TypedExpression] {
+    guard depth < 8 else { return [] }
+    switch rows {
+    case .filter(let input, let condition): return condition.conjuncts + holding(of: input, depth: depth + 1)
+    case .join(.inner, let left, let right, let condition):
+      return (condition?.conjuncts ?? []) + holding(of: left, depth: depth + 1) + holding(of: right, depth: depth + 1)
+    default: return []
+    }
   }
 
   private func mustKnow(_ slot: FrameSlot, _ leaf: JoinLeaf) -> Bool {

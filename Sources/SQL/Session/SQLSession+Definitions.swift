@@ -156,9 +156,10 @@ extension SQLSession {
     let start = if let definitionStart { definitionStart } else { try committedCatalog() }
     let changes = try applyTemporary(changes.touchingRelatives(try catalog()), transaction)
     guard !changes.isEmpty else { return }
-    try take(CatalogLocks(changes, over: try sharedCatalog()), since: start)
+    let encoded = changes.entries
+    try take(CatalogLocks(changes, encoded: encoded, over: try sharedCatalog()), since: start)
     let shared = try sharedCatalog()
-    let edit = CatalogEdit(changes, over: shared.access)
+    let edit = CatalogEdit(changes, encoded: encoded, over: shared.access)
     try edit.write(transaction, over: shared)
     var own = if let ownDefinitions { ownDefinitions } else { OwnDefinitions(over: try committedCatalog()) }
     own.add(edit)

@@ -23,18 +23,27 @@ private struct RunSearch {
   let index: BlockIndex
   let version: UInt64
   let abridged: Bool
-  var count = 0
+  /// A bit for each of the searches that is not over. They are too large to be moved.
+  var underWay: UInt64 = 0
+
+  /// From so many keys on it is worth two searches of a root to see whether all have one leaf.
+  private static var leastKeysTogether: Int { 8 }
+
+  /// Where a table's root sends a key.
+  @unsafe private enum Way {
+    case nowhere, unanswered
+    case leaf(offset: UInt64, filter: UnsafeMutablePointer<CachedBlock>?)
+  }
 
   /// Lets each take a step. Those for which it returns false are over, with their lookup as the step has left it.
   @inline(__always)
   mutating func each(_ step: (inout TableSearch, Table) -> Bool) {
-    var place = 0
-    while unsafe place < count {
-      if unsafe searches[place].table.withUncounted({ unsafe step(&searches[place], $0) }) {
-        place &+= 1
-      } else {
-        unsafe count &-= 1
-        unsafe searches[place] = unsafe searches[count]
+    var left = unsafe underWay
+    while left != 0 {
+      let place = left.trailingZeroBitCount
+      left &= left &- 1
+      if unsafe !searches[place].table.withUncounted({ unsafe step(&searches[place], $0) }) {
+        unsafe underWay &= ~(1 &<< place)
       }
     }
   }
@@ -50,6 +59,13 @@ private struct RunSearch {
         unsafe $0.hasRangeDeletions
           && $0.rangeDeletions.concerns(from: keys.least, through: keys.greatest, at: keys.snapshot)
       }
+    var shared: Way?
+    if isOneTable, unsafe keys.all.count >= Self.leastKeysTogether {
+      unsafe run.reference(first).withUncounted { table in
+        let entry = unsafe rootEntry(of: keys.least, in: table)
+        if unsafe entry == rootEntry(of: keys.greatest, in: table) { unsafe shared = way(by: entry, in: table) }
+      }
+    }
     // `Engine.lookUp` begins no search without keys, so they have an address.
     let all = unsafe keys.all.baseAddress.unsafelyUnwrapped
     for place in unsafe keys.all.indices where unsafe all[place].state == .open {
@@ -62,32 +78,43 @@ private struct RunSearch {
         {
           unsafe all[place].state = .unanswered
         } else {
-          unsafe begin(all + place, in: table)
+          unsafe begin(all + place, at: place, in: table, shared ?? way(by: rootEntry(of: key, in: table), in: table))
         }
       }
     }
   }
 
   @inline(__always)
-  private mutating func begin(_ lookup: UnsafeMutablePointer<Lookup>, in table: Table) {
-    guard let entry = unsafe table.root.seekIndex(lookup.pointee.key, version, tails: table.rootTails) else {
-      return
-    }
+  private func rootEntry(of key: UnsafeRawBufferPointer, in table: Table) -> Int {
+    unsafe table.root.restartsBefore(key, version, tails: table.rootTails)
+  }
+
+  @inline(__always)
+  private func way(by rootEntry: Int, in table: Table) -> Way {
+    guard let entry = unsafe table.root.indexEntry(rootEntry) else { return unsafe .nowhere }
     guard let leaf = unsafe try? table.child(table.root, entry, ofRoot: true, abridged: abridged) else {
-      return unsafe lookup.pointee.state = .unanswered
+      return unsafe .unanswered
     }
-    guard unsafe leaf.minimumVersion <= version else { return }
-    var search = unsafe TableSearch(lookup: lookup, table: .passUnretained(table), offset: leaf.handle.offset)
-    if table.asksFilter {
-      guard let filter = unsafe index.find(table.number, leaf.filter.offset) else {
-        return unsafe lookup.pointee.state = .unanswered
-      }
+    guard unsafe leaf.minimumVersion <= version else { return unsafe .nowhere }
+    guard table.asksFilter else { return unsafe .leaf(offset: leaf.handle.offset, filter: nil) }
+    guard let filter = unsafe index.find(table.number, leaf.filter.offset) else { return unsafe .unanswered }
+    return unsafe .leaf(offset: leaf.handle.offset, filter: filter)
+  }
+
+  @inline(__always)
+  private mutating func begin(_ lookup: UnsafeMutablePointer<Lookup>, at place: Int, in table: Table, _ way: Way) {
+    switch unsafe way {
+    case .nowhere: break
+    case .unanswered: unsafe lookup.pointee.state = .unanswered
+    case .leaf(let offset, let filter):
+      let search = unsafe searches + place
+      unsafe search.initialize(to: TableSearch(lookup: lookup, table: .passUnretained(table), offset: offset))
+      unsafe underWay |= 1 &<< place
+      guard let filter = unsafe filter else { return }
       let hash = unsafe xxh3(lookup.pointee.key)
       unsafe BloomFilter.prefetch(hash, filter.bytes, count: filter.pointee.sizeBytes)
-      unsafe (search.hash, search.filter) = unsafe (hash, filter)
+      unsafe (search.pointee.hash, search.pointee.filter) = unsafe (hash, filter)
     }
-    unsafe (searches + count).initialize(to: search)
-    unsafe count &+= 1
   }
 
   /// The steps: filter and leaf, the leaf's entry, the cache's bucket, the data block's arrays, its entries. 65 bytes are asked
@@ -130,7 +157,7 @@ private struct RunSearch {
       unsafe search.view.prefetch(from: walk.offset, to: walk.offset &+ 65)
       return true
     }
-    while unsafe count > 0 { unsafe each { search, table in unsafe search.step(table, version) } }
+    while unsafe underWay != 0 { unsafe each { search, table in unsafe search.step(table, version) } }
   }
 }
 

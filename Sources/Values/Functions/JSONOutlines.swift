@@ -6,6 +6,39 @@ internal import Syntax
 // The stored text has no offsets. When a document has been read through a few times, a copy is kept with the places of its
 // members. Values do not say where they come from, so each answer first compares the text with the copy, as far as the answer
 // depends on it. That is far quicker than reading it, and no outline can be out of date.
+//
+// Who gives one document for row after row gives a `LastingText` of it, which never changes. An outline that has compared itself
+// with such a text keeps it alive, and from then on knows it by its address.
+
+/// A document that is the same for many rows: a parameter, or what a subquery has computed.
+package struct RepeatedDocument {
+  private var uses = 0
+  private var lasting: LastingText?
+
+  package init() {}
+
+  /// `value`, or an equal one that lasts until this is made anew. It must be the same jsonb at each call.
+  package mutating func given(_ value: Value, _ outlines: @autoclosure () -> JSONOutlines) -> Value {
+    if let lasting { return Value(lasting.bytes) }
+    uses += 1
+    guard uses == JSONOutlines.leastReadings, !value.isNull, JSONOutlines.sizesBytes.contains(value.bytes.count),
+      !ProcessMemory.isTight
+    else { return value }
+    lasting = outlines().makeLasting(value.bytes)
+    return value
+  }
+}
+
+private final class LastingText {
+  private let arena = Arena(initialBytes: 64)
+  let bytes: Bytes
+
+  init(_ text: Bytes) { bytes = arena.copy(text) }
+
+  func contains(_ part: Bytes) -> Bool {
+    unsafe part.start >= bytes.start && part.start + part.count <= bytes.start + bytes.count
+  }
+}
 
 /// What is asked of an object or array.
 enum JSONStep {
@@ -43,9 +76,12 @@ package final class JSONOutlines {
     var outline: JSONOutline?
   }
   fileprivate static let sizesBytes = 1024...16 << 20
-  private static let leastReadings = 8
+  fileprivate static let leastReadings = 8
+  private static let mostDocuments = 4
 
-  private var documents = [Document](repeating: Document(), count: 4)
+  private var documents = [Document](repeating: Document(), count: JSONOutlines.mostDocuments)
+  /// The latest last.
+  private var lasting: [LastingText] = []
   private var questions = 0
 
   package init() {}
@@ -87,7 +123,14 @@ package final class JSONOutlines {
     }
     if documents[place].sizeBytes != text.count { documents[place] = Document(sizeBytes: text.count) }
     documents[place].askedAt = questions
+    if !lasting.isEmpty { documents[place].outline?.recognize(text, among: lasting) }
     return place
+  }
+
+  fileprivate func makeLasting(_ text: Bytes) -> LastingText {
+    let made = LastingText(text)
+    lasting = lasting.suffix(Self.mostDocuments - 1) + [made]
+    return made
   }
 
   private func noteRead(_ sizeBytes: Int, of text: Bytes, _ place: Int) throws(SQLError) {
@@ -107,6 +150,8 @@ private final class JSONOutline {
   private let copy: Bytes
   private var keys: [Bytes] = []
   private var values: [Range<Int32>] = []
+  /// The lasting text that it was last compared with as a whole, or a part of one.
+  private var compared: (text: Bytes, owner: LastingText, isEqual: Bool)?
   /// After how many it was made.
   let readings: Int
   private(set) var answers = 0
@@ -120,6 +165,14 @@ private final class JSONOutline {
       if kind == .object { keys.append(try cursor.name(arena)) }
       values.append(Int32(cursor.range.upperBound - cursor.value.count)..<Int32(cursor.range.upperBound))
     }
+  }
+
+  /// Before it is asked about a text of its size.
+  func recognize(_ text: Bytes, among lasting: [LastingText]) {
+    guard unsafe compared?.text.start != text.start, let owner = lasting.first(where: { $0.contains(text) }) else {
+      return
+    }
+    compared = (text, owner, text.equals(copy))
   }
 
   /// Nil if the text is another.
@@ -153,7 +206,8 @@ private final class JSONOutline {
   /// Whether the text is the same up to a value and the byte that ends it; all of it, where there is no such value.
   private func isOf(_ text: Bytes, through place: Int) -> Bool {
     let end = values.indices.contains(place) ? min(Int(values[place].upperBound) + 1, copy.count) : copy.count
-    guard text.prefix(end).equals(copy.prefix(end)) else { return false }
+    let isKnown = unsafe compared?.text.start == text.start && compared?.isEqual == true
+    guard isKnown || text.prefix(end).equals(copy.prefix(end)) else { return false }
     answers += 1
     return true
   }

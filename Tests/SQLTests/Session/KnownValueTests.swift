@@ -58,6 +58,65 @@ import Testing
     #expect(250...600 ~= plan(query).firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0, "\(plan(query))")
   }
 
+  /// As a value, a condition is asked of each row as it is written.
+  private func expectRowsAsWritten(_ rows: String, _ condition: String) {
+    let query = "SELECT * FROM \(rows) WHERE"
+    let expected = session.lines("\(query) (\(condition))::int = 1").sorted()
+    #expect(!expected.contains { $0.hasPrefix("ERROR") })
+    let isSame = session.lines("\(query) \(condition)").sorted() == expected
+    #expect(isSame, "\(plan("\(query) \(condition)"))")
+  }
+
+  @Test(arguments: [
+    ("c.id IN (SELECT client FROM sale WHERE client = 13)", true),
+    ("c.id IN (SELECT client FROM sale WHERE client = 13 AND total = 99)", true),
+    ("c.id IN (SELECT s.client FROM sale s JOIN client d ON d.id = s.total AND s.client = 13)", true),
+    ("EXISTS (SELECT FROM sale s WHERE \(own) AND s.client = 13 AND s.total > c.city)", true),
+    ("(c.tenant, c.id) IN (SELECT tenant, client FROM sale WHERE tenant = 4 AND client = 13)", true),
+    ("c.id IN (SELECT client FROM sale WHERE client = 13 OR total = 1)", false),
+    ("c.id IN (SELECT client FROM sale WHERE total = 13)", false),
+    ("c.id IN (SELECT s.client FROM sale s LEFT JOIN client d ON d.id = s.total AND s.client = 13)", false),
+    ("c.id NOT IN (SELECT client FROM sale WHERE client = 13)", false),
+    ("NOT EXISTS (SELECT FROM sale s WHERE \(own) AND s.client = 13)", false),
+  ])
+  func aValueComesOutOfASubquery(_ condition: String, isKnown: Bool) {
+    let rows = "(SELECT * FROM client UNION ALL SELECT * FROM client WHERE city = 6) c"
+    expectRowsAsWritten(rows, condition)
+    expectRowsAsWritten("sale x LEFT JOIN client c ON c.id = x.id", condition)
+    let plan = plan("SELECT * FROM \(rows) WHERE \(condition)")
+    #expect(plan.contains("(id = 13)") == isKnown, "\(plan)")
+  }
+
+  @Test(arguments: [
+    ("city = 3 AND city IN (1, 2)", true), ("city IN (1, NULL) AND city = 3::bigint", true),
+    ("city = 3 AND city IN (1, 3::bigint)", false), ("city = 3 AND city IN (1, 3.0)", false),
+    ("city = 3 AND city NOT IN (1, 2)", false), ("city = 3 AND city IN (1, tenant)", false),
+    ("city = 3 AND tenant IN (1, 2)", false),
+  ])
+  func noRowIsReadForAValueThatItsListLacks(_ condition: String, isEmpty: Bool) {
+    expectRowsAsWritten("client", condition)
+    #expect(plan("SELECT * FROM client WHERE \(condition)").contains("on client") != isEmpty)
+  }
+
+  @Test(arguments: [
+    ("client IN (SELECT id FROM client WHERE city = 1) AND client IN (SELECT id FROM client WHERE tenant = 1)", true),
+    ("client IN (SELECT city FROM client WHERE id < 9) AND client IN (SELECT id FROM client ORDER BY 1 LIMIT 4)", true),
+    (
+      """
+      client IN (SELECT id FROM client WHERE city = 1) AND total IN (SELECT city FROM client WHERE id < 3)
+      AND EXISTS (SELECT FROM client c WHERE c.id = client AND tenant < 5) AND client IN (SELECT id FROM client WHERE id < 99)
+      """, true
+    ),
+    ("client IN (SELECT id FROM client WHERE city = 1) AND total IN (SELECT id FROM client WHERE tenant = 1)", false),
+    ("client IN (SELECT id FROM client WHERE city = 1) AND client NOT IN (SELECT id FROM client WHERE id < 99)", false),
+    ("client IN (SELECT id FROM client WHERE city = 1) AND client IN (SELECT id FROM sale WHERE total = 1)", false),
+  ])
+  func cheapSubqueriesOfOneColumnAreIntersectedFirst(_ condition: String, areIntersected: Bool) {
+    expectRowsAsWritten("sale", condition)
+    let plan = plan("SELECT * FROM sale WHERE \(condition)")
+    #expect(plan.contains(/\((id|city) = (id|city)\)/) == areIntersected, "\(plan)")
+  }
+
   @Test func aParameterIsNotRoundedToItsDeclaredType() {
     _ = session.lines("PREPARE q (numeric(4, 0), varchar(2)) AS SELECT $2 || count(*) FROM client WHERE tenant = $1")
     #expect(session.lines("EXECUTE q (3.4, 'found ')").contains("found 0"))

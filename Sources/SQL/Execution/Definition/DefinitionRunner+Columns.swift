@@ -155,6 +155,7 @@ extension DefinitionRunner {
   private func generatedColumn(
     reading column: ColumnDescriptor, of table: TableDescriptor
   ) throws(SQLError) -> ColumnDescriptor? {
+    guard table.live.contains(where: { $0.generated != nil }) else { return nil }
     let binder = try session.makeBinder()
     return table.live.first { reader in
       guard let tree = reader.generated?.tree, reader.number != column.number else { return false }
