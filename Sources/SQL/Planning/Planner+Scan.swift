@@ -151,10 +151,10 @@ extension Planner {
       otherPlaces: places(needed.subtracting(tested), scan), needed: needed)
   }
 
-  /// `IS NOT NULL` of a column that is declared so, as `min` and `max` ask. Of a row it asks more, and the past had other rules.
+  /// `IS NOT NULL` of a column that is declared so, as `min` and `max` ask. The past may have had other rules.
   private func isEnsured(_ condition: TypedExpression, _ scan: TableScan) -> Bool {
     guard case .isNull(let subject, true) = condition.node else { return false }
-    return scan.asOf == nil && !subject.type.id.isRecord && isNeverNull(subject, in: .scan(scan))
+    return scan.asOf == nil && isNeverNull(subject, in: .scan(scan))
   }
 
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
