@@ -414,6 +414,8 @@ class RowSource {
     while passed < count, try next() { passed += 1 }
     return passed
   }
+  /// After its end: whether it had no row, and will have none until it is renewed.
+  var staysEmpty: Bool { false }
   /// Before `open`: no more than so many rows will be taken or passed over.
   func limit(to rows: Int) {}
   /// What it keeps from one `open` to the next is no longer true: the row around is another one.

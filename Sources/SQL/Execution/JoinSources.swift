@@ -60,10 +60,12 @@ final class NestedLoopSource: EvaluatingSource {
         break
       }
       hasOuter = false
-      if !matched, kind == .left || kind == .anti {
+      guard !matched else { continue }
+      if kind == .left || kind == .anti {
         if kind == .left { frame.setNull(innerSlots) }
         return true
       }
+      if inner.staysEmpty { return false }
     }
   }
   override func close() {

@@ -486,6 +486,7 @@ final class MaterializeSource: RowSource {
     row += 1
     return true
   }
+  override var staysEmpty: Bool { row == 0 && isComplete && !renewsItself }
   override func renew() { if !isSteady || !state.steady.confirm(self) { close() } }
   override func close() {
     if isSteady, state.steady.contains(self) { return }

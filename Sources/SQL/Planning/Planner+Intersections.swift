@@ -16,7 +16,7 @@ extension Planner {
       return
     }
     func cost(_ place: Int, _ key: HashKey) -> Double { plan(leaves[place].plan, needed: slots(key.build)).cost }
-    let filters = conditions.filter { slots($0).isSubset(of: own) }
+    let filters = conditions.filter { !$0.hasSubplan && slots($0).isSubset(of: own) }
     let most = min(plan(table, needed: slots(first.key.probe), filters: filters).cost / 8, 2 * Cost.leastRows)
     guard cost(first.place, first.key) < most else { return }
     for (place, key) in asking.reversed()
@@ -32,8 +32,18 @@ extension Planner {
   private func comparedKey(_ leaf: JoinLeaf, _ own: SlotSet) -> HashKey? {
     guard leaf.kind == .semi, !leaf.isLateral, leaf.on.count == 1, leaf.on[0].transitivelyEqual != nil,
       let key = hashKey(leaf.on[0], own, leaf.slots), key.probe.isColumn, key.build.isColumn,
-      key.probe.type.id == key.build.type.id, isPure(leaf.plan, [])
+      key.probe.type.id == key.build.type.id, !hasSubqueries(leaf.plan), isPure(leaf.plan, [])
     else { return nil }
     return key
+  }
+
+  /// To learn the cost of such rows would plan theirs once more at each level.
+  private func hasSubqueries(_ rows: LogicalPlan) -> Bool {
+    var hasAny = false
+    rows.forEachNode { node in
+      if case .join(.semi, _, _, _) = node { hasAny = true }
+      hasAny = hasAny || node.expressions.contains(where: \.hasSubplan)
+    }
+    return hasAny
   }
 }

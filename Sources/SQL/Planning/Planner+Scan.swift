@@ -141,7 +141,7 @@ extension Planner {
   func scanPlan(_ scan: TableScan, _ path: AccessPath, _ filter: TypedExpression?, needed: SlotSet) -> ScanPlan {
     var early: [TypedExpression] = []
     var late: [TypedExpression] = []
-    for condition in filter?.conjuncts ?? [] where !isEnsured(condition, scan) {
+    for condition in filter?.conjuncts ?? [] {
       if isOfEntry(condition, scan, path) { early.append(condition) } else { late.append(condition) }
     }
     let tested = slots(late)
@@ -149,12 +149,6 @@ extension Planner {
       scan: scan, path: path, entryFilter: TypedExpression.conjunction(early),
       filter: TypedExpression.conjunction(late), filterPlaces: places(tested, scan),
       otherPlaces: places(needed.subtracting(tested), scan), needed: needed)
-  }
-
-  /// `IS NOT NULL` of a column that is declared so, as `min` and `max` ask. The past may have had other rules.
-  private func isEnsured(_ condition: TypedExpression, _ scan: TableScan) -> Bool {
-    guard case .isNull(let subject, true) = condition.node else { return false }
-    return scan.asOf == nil && isNeverNull(subject, in: .scan(scan))
   }
 
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,

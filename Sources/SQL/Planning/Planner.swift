@@ -491,24 +491,7 @@ final class Planner {
     guard filters.contains(where: { $0.constantValue != nil || $0.hasSubplan }) else { return filters }
     let kept = filters.filter { $0.constantValue != .bool(true) }
     kept.forEach(noteAsked)
-    var asking = kept.filter(\.hasSubplan)
-    if let first = asking.dropLast().firstIndex(where: hasCorrelatedSubquery), !asking.contains(where: \.callsVolatile)
-    {
-      let later = Array(asking[first...])
-      asking.replaceSubrange(first..., with: later.filter(asksKeptRows) + later.filter { !asksKeptRows($0) })
-    }
-    return kept.filter { !$0.hasSubplan } + asking
-  }
-
-  /// Whether a condition only compares, also with the rows of subqueries that run once. Those may fail, but for all rows alike.
-  private func asksKeptRows(_ condition: TypedExpression) -> Bool {
-    !condition.contains { part in
-      guard case .subplan(let id, _, _) = part.node else { return !part.isLeakproofStep }
-      guard case .quantified(let comparisons, _, _) = binder.subqueries[id].kind else { return true }
-      let subquery = binder.subqueries[id]
-      return !subquery.outer.isEmpty || !isPure(subquery.query)
-        || zip(comparisons, subquery.query.columns).contains { $0.comparison(with: $1.expression.type.id) == nil }
-    }
+    return kept.filter { !$0.hasSubplan } + kept.filter(\.hasSubplan)
   }
 
   private func functionScan(_ function: FunctionScanNode) -> PlanNode {

@@ -12,7 +12,12 @@ internal import Syntax
 
 /// A document that is the same for many rows: a parameter, or what a subquery has computed.
 package struct RepeatedDocument {
+  /// How often its bytes are to be compared before it is copied: a short query that asks for early members never gains by that.
+  private static let leastComparisons = 16
+
   private var uses = 0
+  /// What the outlines had compared when it was first taken for a repeated one.
+  private var comparedBytes = 0
   private var lasting: LastingText?
 
   package init() {}
@@ -21,10 +26,13 @@ package struct RepeatedDocument {
   package mutating func given(_ value: Value, _ outlines: @autoclosure () -> JSONOutlines) -> Value {
     if let lasting { return Value(lasting.bytes) }
     uses += 1
-    guard uses == JSONOutlines.leastReadings, !value.isNull, JSONOutlines.sizesBytes.contains(value.bytes.count),
-      !ProcessMemory.isTight
+    guard uses % JSONOutlines.leastReadings == 0, !value.isNull, JSONOutlines.sizesBytes.contains(value.bytes.count)
     else { return value }
-    lasting = outlines().makeLasting(value.bytes)
+    let outlines = outlines()
+    if uses == JSONOutlines.leastReadings { comparedBytes = outlines.comparedBytes }
+    if outlines.comparedBytes - comparedBytes >= Self.leastComparisons * value.bytes.count, !ProcessMemory.isTight {
+      lasting = outlines.makeLasting(value.bytes)
+    }
     return value
   }
 }
@@ -83,6 +91,8 @@ package final class JSONOutlines {
   /// The latest last.
   private var lasting: [LastingText] = []
   private var questions = 0
+  /// By all outlines so far.
+  fileprivate private(set) var comparedBytes = 0
 
   package init() {}
 
@@ -97,7 +107,7 @@ package final class JSONOutlines {
       return try JSONRaw.count(text)
     }
     let place = outlines.place(of: text)
-    if let count = outlines.documents[place].outline?.count(of: text) { return count }
+    if let count = outlines.documents[place].outline?.count(of: text, &outlines.comparedBytes) { return count }
     try outlines.noteRead(text.count, of: text, place)
     return try JSONRaw.count(text)
   }
@@ -105,7 +115,7 @@ package final class JSONOutlines {
   fileprivate func find(_ step: JSONStep, in text: Bytes) throws(SQLError) -> Bytes? {
     guard JSONKind(text) == step.container else { return nil }
     let place = place(of: text)
-    if let known = documents[place].outline?.find(step, in: text) { return known }
+    if let known = documents[place].outline?.find(step, in: text, &comparedBytes) { return known }
     let found = try step.read(text, isBinary: true)
     var read = found.map { unsafe $0.start - text.start + $0.count } ?? text.count / 2
     if case .item(..<0) = step { read += text.count }
@@ -128,6 +138,8 @@ package final class JSONOutlines {
   }
 
   fileprivate func makeLasting(_ text: Bytes) -> LastingText {
+    // A query may name one parameter in several places.
+    if let known = lasting.last(where: { $0.bytes.equals(text) }) { return known }
     let made = LastingText(text)
     lasting = lasting.suffix(Self.mostDocuments - 1) + [made]
     return made
@@ -152,6 +164,8 @@ private final class JSONOutline {
   private var values: [Range<Int32>] = []
   /// The lasting text that it was last compared with as a whole, or a part of one.
   private var compared: (text: Bytes, owner: LastingText, isEqual: Bool)?
+  /// For answers since then.
+  private var comparedBytes = 0
   /// After how many it was made.
   let readings: Int
   private(set) var answers = 0
@@ -167,27 +181,30 @@ private final class JSONOutline {
     }
   }
 
-  /// Before it is asked about a text of its size.
+  /// Before it is asked about a text of its size. Texts may take turns, so it waits until answers have cost more than this does.
   func recognize(_ text: Bytes, among lasting: [LastingText]) {
-    guard unsafe compared?.text.start != text.start, let owner = lasting.first(where: { $0.contains(text) }) else {
-      return
-    }
+    guard comparedBytes >= 4 * copy.count, unsafe compared?.text.start != text.start,
+      let owner = lasting.first(where: { $0.contains(text) })
+    else { return }
     compared = (text, owner, text.equals(copy))
+    comparedBytes = 0
   }
 
   /// Nil if the text is another.
-  func count(of text: Bytes) -> Int? { isOf(text, through: values.count) ? values.count : nil }
+  func count(of text: Bytes, _ work: inout Int) -> Int? {
+    isOf(text, through: values.count, &work) ? values.count : nil
+  }
 
   /// Nil if the text is another; else what is there, if anything.
-  func find(_ step: JSONStep, in text: Bytes) -> Bytes?? {
+  func find(_ step: JSONStep, in text: Bytes, _ work: inout Int) -> Bytes?? {
     let place: Int
     switch step {
     case .item(let index):
-      guard isOf(text, through: index) else { return nil }
+      guard isOf(text, through: index, &work) else { return nil }
       place = index < 0 ? values.count + index : index
     case .member(let key):
       place = firstPlace(from: key)
-      guard isOf(text, through: place) else { return nil }
+      guard isOf(text, through: place, &work) else { return nil }
       if place < keys.count, !keys[place].equals(key) { return .some(nil) }
     }
     guard values.indices.contains(place) else { return .some(nil) }
@@ -204,10 +221,16 @@ private final class JSONOutline {
   }
 
   /// Whether the text is the same up to a value and the byte that ends it; all of it, where there is no such value.
-  private func isOf(_ text: Bytes, through place: Int) -> Bool {
+  ///
+  /// - Parameter work: grows by the bytes that were found to be the same.
+  private func isOf(_ text: Bytes, through place: Int, _ work: inout Int) -> Bool {
     let end = values.indices.contains(place) ? min(Int(values[place].upperBound) + 1, copy.count) : copy.count
     let isKnown = unsafe compared?.text.start == text.start && compared?.isEqual == true
-    guard isKnown || text.prefix(end).equals(copy.prefix(end)) else { return false }
+    if !isKnown {
+      guard text.prefix(end).equals(copy.prefix(end)) else { return false }
+      comparedBytes += end
+      work += end
+    }
     answers += 1
     return true
   }

@@ -117,6 +117,14 @@ import Testing
     #expect(plan.contains(/\((id|city) = (id|city)\)/) == areIntersected, "\(plan)")
   }
 
+  /// Would not end if each level planned those below it twice.
+  @Test func subqueriesWithinEachOtherArePlannedOnce() {
+    let query = (0..<40).reduce("SELECT id FROM client WHERE id < 3") { inner, _ in
+      "SELECT id FROM client WHERE id IN (\(inner)) AND id IN (SELECT id FROM client WHERE id > 0)"
+    }
+    #expect(session.lines("\(query) ORDER BY 1") == ["id", "1", "2"])
+  }
+
   @Test func aParameterIsNotRoundedToItsDeclaredType() {
     _ = session.lines("PREPARE q (numeric(4, 0), varchar(2)) AS SELECT $2 || count(*) FROM client WHERE tenant = $1")
     #expect(session.lines("EXECUTE q (3.4, 'found ')").contains("found 0"))

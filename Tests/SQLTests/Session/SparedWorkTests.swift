@@ -33,6 +33,14 @@ import Testing
     #expect(session.lines("EXECUTE q (2)") == ["id", "2"])
   }
 
+  @Test func aLoopEndsWhenItsKeptSideIsEmpty() {
+    let query = "SELECT count(*) FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE id = 7 AND city ="
+    let plan = analyzed("\(query) 8)")
+    #expect(plan.contains(/on sale.*(rows=[01] |never executed)/), "\(plan)")
+    let counted = session.lines("SELECT count(*) FROM sale WHERE buyer = 7")[1]
+    #expect(session.lines("SELECT (\(query) n)) FROM generate_series(6, 8) n") == ["count", "0", counted, "0"])
+  }
+
   /// The second side of the join is the same each time, the first has rows only at times.
   @Test(arguments: ["JOIN", "LEFT JOIN", "RIGHT JOIN"])
   func aJoinThatWasSparedHasAllItsRowsLater(_ join: String) {
@@ -44,39 +52,6 @@ import Testing
     let each = (51...56).flatMap { session.lines("\(query) (SELECT \($0)) s (n)").dropFirst() }
     #expect(each.allSatisfy { Int($0) != nil } && each.contains { $0 != "0" })
     #expect(Array(session.lines("\(query) generate_series(51, 56) n").dropFirst()) == each)
-  }
-
-  @Test(arguments: [
-    ("(city IN (SELECT total FROM sale WHERE id = 1) OR id = 2)", 41),
-    // The first condition may be there to keep these from failing.
-    ("(1 / city IN (SELECT total FROM sale WHERE id = 1) OR id = 2)", 2000),
-    ("(city IN (SELECT total FROM sale WHERE id = 1 AND random() >= 0) OR id = 2)", 2000),
-  ])
-  func keptRowsAreAskedBeforeASubqueryForEachRow(_ condition: String, loops: Int) {
-    let plan = analyzed(
-      "SELECT FROM buyer b WHERE (SELECT count(*) FROM sale s WHERE s.id = b.id AND b.city > 0) > 0 AND \(condition)")
-    #expect(plan.firstMatch(of: /Aggregate.*loops=(\d+)/).flatMap { Int($0.1) } == loops, "\(plan)")
-  }
-
-  @Test func whatNotNullEnsuresIsNotTested() {
-    _ = session.lines(
-      """
-      CREATE TYPE pair AS (a int, b int); CREATE TABLE t (n int NOT NULL, p pair NOT NULL); CREATE INDEX ON t (n);
-      INSERT INTO t VALUES (1, (1, NULL)), (2, (1, 2)); PREPARE q AS SELECT max(n) FROM t
-      """)
-    #expect(!analyzed("EXECUTE q").contains("Filter"))
-    #expect(session.lines("SELECT n FROM t WHERE p IS NOT NULL") == ["n", "2"])
-    _ = session.lines("EXECUTE q; ALTER TABLE t ALTER n DROP NOT NULL; INSERT INTO t VALUES (NULL, (1, 2))")
-    #expect(session.lines("EXECUTE q") == ["max", "2"])
-  }
-
-  /// NOT NULL may hold of the newest rows alone.
-  @Test func anOlderSnapshotKeepsItsNulls() {
-    _ = session.lines("CREATE TABLE t (n int); CREATE INDEX ON t (n); INSERT INTO t VALUES (1), (NULL)")
-    _ = session.lines("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM buyer LIMIT 1")
-    let change = "DELETE FROM t WHERE n IS NULL; ALTER TABLE t ALTER n SET NOT NULL"
-    #expect(test.session().lines(change) == ["DELETE 1", "ALTER TABLE"])
-    #expect(session.lines("SELECT max(n), (SELECT count(*) FROM t WHERE n IS NOT NULL) FROM t").last == "1 | 1")
   }
 
   @Test(arguments: ["JOIN", "LEFT JOIN"])
@@ -92,6 +67,7 @@ import Testing
   /// All documents have one size, and come to lie where the one before did.
   @Test(arguments: [
     "SELECT sum(($1 ->> id::text)::int) FROM buyer",
+    "SELECT sum(($1 ->> id::text)::int) FROM buyer WHERE $1 ? id::text",
     "SELECT sum(((SELECT $1) ->> id::text)::int) FROM buyer",
     "SELECT sum((jsonb_build_object('in', $1) -> 'in' ->> id::text)::int) FROM buyer",
     "SELECT sum((known ->> id::text)::int) FROM buyer, (SELECT jsonb_agg($1) -> 0 AS known) k",
