@@ -165,6 +165,7 @@ final class InstrumentedSource: RowSource {
     return passed
   }
   override func limit(to rows: Int) { inner.limit(to: rows) }
+  override var staysEmpty: Bool { inner.staysEmpty }
   override func renew() { inner.renew() }
   override func close() { inner.close() }
   override var told: [String] { inner.told }
