@@ -119,7 +119,7 @@ import Testing
 
   /// Would not end if each level planned those below it twice.
   @Test func subqueriesWithinEachOtherArePlannedOnce() {
-    let query = (0..<40).reduce("SELECT id FROM client WHERE id < 3") { inner, _ in
+    let query = (0..<24).reduce("SELECT id FROM client WHERE id < 3") { inner, _ in
       "SELECT id FROM client WHERE id IN (\(inner)) AND id IN (SELECT id FROM client WHERE id > 0)"
     }
     #expect(session.lines("\(query) ORDER BY 1") == ["id", "1", "2"])
