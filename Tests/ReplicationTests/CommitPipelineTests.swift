@@ -552,11 +552,14 @@ func logged(_ log: Log) throws -> [[UInt8]] {
     var options = CommitPipelineOptions()
     // The thread has nothing else to do.
     options.sealDelayNanoseconds = 3_600_000_000_000
-    let pipeline = CommitPipeline(log: log, clock: LinuxClock(), options: options) { _ in }
+    let clock = HandClock()
+    let pipeline = CommitPipeline(log: log, clock: clock, options: options) { _ in }
     #expect(try pipeline.commitInline(through: try pipeline.append(batch(0))))
     var last = Version.zero
     for number in 1...4 { last = try pipeline.append(batch(number)) }
     try pipeline.commit(through: last)
+    // The four are no longer expected. A wait for them would leave a group to the thread, and when that is done is chance.
+    clock.now.add(1_000_000_000, ordering: .relaxed)
     var refusals = 0
     for number in 5..<100 {
       let version = try pipeline.append(batch(number))
@@ -564,7 +567,7 @@ func logged(_ log: Log) throws -> [[UInt8]] {
       refusals += 1
       try pipeline.commit(through: version)
     }
-    #expect((1...50).contains(refusals))
+    #expect(refusals == 16)
     try pipeline.close()
     try log.close()
   }

@@ -49,7 +49,7 @@ private struct CommitModel {
 }
 
 /// Moves only when it is told to.
-private final class HandClock: Clock {
+final class HandClock: Clock {
   let now = Atomic<UInt64>(1)
   var bootNanoseconds: UInt64 { now.load(ordering: .relaxed) }
   var wallNanoseconds: UInt64 { bootNanoseconds }
