@@ -192,6 +192,11 @@ struct RangeSet {
       upper: RangeEnd(upper, isInclusive: flags & Flag.upperIn != 0, isLower: false))
   }
 
+  /// The ends of a range whose ends take 8 bytes each; nil unless it has both.
+  static func words(_ bytes: Bytes) -> (lower: Int64, upper: Int64)? {
+    bytes.count == 24 ? (bytes.load(8, as: Int64.self), bytes.load(16, as: Int64.self)) : nil
+  }
+
   /// As they lie in a value and go over the wire.
   static func flags(_ span: Span?) -> UInt8 {
     guard let span else { return Flag.empty }

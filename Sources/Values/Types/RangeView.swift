@@ -59,6 +59,16 @@ struct RangeView {
 
   private func hasSpan(beginningBy start: RangeEnd, reaching end: RangeEnd) throws(SQLError) -> Bool {
     var (low, high) = (0, count)
+    if let list, type.order.kind == .int, !start.isInfinite, !end.isInfinite {
+      // Whole numbers and times are compared as they lie, up to a span that is near or lacks an end.
+      while low < high {
+        let middle = (low + high) / 2
+        guard let (lower, upper) = try RangeSet.words(list.value(middle).bytes) else { break }
+        let isBefore = upper < end.value.int
+        guard isBefore || upper > end.value.int && lower > start.value.int else { break }
+        (low, high) = isBefore ? (middle + 1, high) : (low, middle)
+      }
+    }
     while low < high {
       let middle = (low + high) / 2
       let span = try span(middle)
