@@ -9,6 +9,8 @@ final class NestedLoopSource: EvaluatingSource {
   private let inner: RowSource
   private let condition: CompiledExpression?
   private let innerSlots: [FrameSlot]
+  /// Whether it may end before its outer side does.
+  private let maySpareRows: Bool
   /// The inner rows of one outer row.
   private let round: Round
   private var hasOuter = false
@@ -16,9 +18,10 @@ final class NestedLoopSource: EvaluatingSource {
 
   init(
     _ state: ExecutionState, _ kind: JoinKind, _ outer: RowSource, _ inner: RowSource, _ condition: TypedExpression?,
-    _ innerSlots: [FrameSlot]
+    _ innerSlots: [FrameSlot], maySpareRows: Bool
   ) throws(SQLError) {
     self.kind = kind
+    self.maySpareRows = maySpareRows
     self.outer = outer
     self.inner = inner
     let round = Round(over: SlotSet(innerSlots))
@@ -65,7 +68,7 @@ final class NestedLoopSource: EvaluatingSource {
         if kind == .left { frame.setNull(innerSlots) }
         return true
       }
-      if inner.staysEmpty { return false }
+      if maySpareRows, inner.staysEmpty { return false }
     }
   }
   override func close() {

@@ -77,7 +77,9 @@ struct SourceBuilder {
     case .project(let input, let items): return try ProjectSource(state, try source(of: input), items)
     case .projectSet(let input, let function): return try FunctionSource(state, function, input: try source(of: input))
     case .nestedLoop(let kind, let outer, let inner, let condition, let innerSlots):
-      return try NestedLoopSource(state, kind, try source(of: outer), try source(of: inner, 1), condition, innerSlots)
+      return try NestedLoopSource(
+        state, kind, try source(of: outer), try source(of: inner, 1), condition, innerSlots,
+        maySpareRows: node.maySpareRows)
     case .hashJoin(let kind, let probe, let kept, let keys, let condition, let buildSlots, let probeSlots):
       var probing = below(node, 0)
       let own = node.maySpareRows ? keys.enumerated().compactMap { JoinKey($1, place: $0) } : []

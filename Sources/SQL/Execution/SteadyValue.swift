@@ -38,40 +38,22 @@ final class SteadyValue: @unchecked Sendable {
     in expression: TypedExpression, _ state: ExecutionState, round: Round? = nil, isCondition: Bool = false
   ) throws(SQLError) -> TypedExpression {
     // A function of the user's may change what others tell of the catalog.
-    guard expression.contains({ isKept($0, round, inCondition: isCondition) || asksGivenDocument($0) }),
+    guard expression.contains({ isKept($0, round, inCondition: isCondition) || GivenDocument.isAsked(by: $0) }),
       state.plan.routineVolatility != .volatile
     else { return expression }
     func replaced(_ part: TypedExpression, _ round: Round?) throws(SQLError) -> TypedExpression {
       guard isKept(part, round, inCondition: isCondition) else {
-        var changed = try part.mapChildren { (child) throws(SQLError) in try replaced(child, round) }
-        if asksGivenDocument(part), case .call(let function, let operands) = changed.node {
-          changed.node = .call(function, [try SteadyValue(operands[0], nil).call(for: operands[0]), operands[1]])
-        }
-        return changed
+        return GivenDocument.noted(
+          in: try part.mapChildren { (child) throws(SQLError) in try replaced(child, round) })
       }
       let steady =
         part.contains(\.isColumn) ? try SteadyValue(try replaced(part, nil), round) : try SteadyValue(part, nil)
-      return steady.call(for: part)
+      let function = ScalarFunction("steady", [], returns: part.type.id, .stable, strict: false) {
+        (_, c) throws(SQLError) in try steady.value(&c)
+      }
+      return TypedExpression(.call(function, []), part.type, at: part.position)
     }
     return try replaced(expression, round)
-  }
-
-  private func call(for part: TypedExpression) -> TypedExpression {
-    let function = ScalarFunction("steady", [], returns: part.type.id, .stable, strict: false) {
-      (_, c) throws(SQLError) in try self.value(&c)
-    }
-    return TypedExpression(.call(function, []), part.type, at: part.position)
-  }
-
-  /// `$1 ->> code`: there is nothing to compute of the document, but it is to be a `RepeatedDocument`.
-  private static func asksGivenDocument(_ part: TypedExpression) -> Bool {
-    guard case .call(_, let operands) = part.node, operands.count == 2, operands[0].type.id == .jsonb else {
-      return false
-    }
-    switch operands[0].node {
-    case .constant, .parameter: return operands[1].contains(\.isColumn)
-    default: return false
-    }
   }
 
   /// Whether it does some work, over nothing but constants, parameters, and the rows around a round. Functions of users count

@@ -19,7 +19,7 @@ package struct PlanNode: Sendable {
   package var order: [SortKey] = []
   /// Of a join's input: the join is opened time and again, and these rows are the same each time.
   var isSteady = false
-  /// Of a hash join: nobody can tell whether rows of the side that is not kept were computed, if they have no partner.
+  /// Of a hash join or a loop: nobody can tell whether rows of the side that is not kept were computed, if they have no partner.
   var maySpareRows = false
   /// Of a gate whose condition is tested once more: see Planner+Gates.swift.
   var opensForErrors = false

@@ -115,9 +115,11 @@ extension Planner {
       isCheap(inner)
       ? inner : PlanNode(.materialize(inner, slots: saved), rows: inner.rows, startup: inner.cost, cost: inner.cost)
     let tried = spared(kept, unless: condition?.conjuncts ?? [], over: SlotSet(saved), isRepeatable: isRepeatable())
-    return PlanNode(
+    var node = PlanNode(
       .nestedLoop(kind, outer: outer, inner: tried, condition: condition, innerSlots: saved), rows: rows,
       startup: outer.startup, cost: cost + JoinCost.product(outer.rows, inner.rows, output: rows), order: outer.order)
+    node.maySpareRows = !kind.givesLoneLeftRows && outer.cost >= Cost.leastRows && isRepeatable()
+    return node
   }
 
   private func isCheap(_ node: PlanNode) -> Bool {

@@ -41,6 +41,13 @@ import Testing
     #expect(session.lines("SELECT (\(query) n)) FROM generate_series(6, 8) n") == ["count", "0", counted, "0"])
   }
 
+  @Test func aLoopGoesOnForWhatIsVolatile() {
+    _ = session.lines(
+      "CREATE SEQUENCE n; SELECT FROM (SELECT nextval('n') FROM sale) s, (SELECT FROM buyer WHERE id = 7 AND city = 8) b"
+    )
+    #expect(session.lines("SELECT last_value FROM n") == ["last_value", "20000"])
+  }
+
   /// The second side of the join is the same each time, the first has rows only at times.
   @Test(arguments: ["JOIN", "LEFT JOIN", "RIGHT JOIN"])
   func aJoinThatWasSparedHasAllItsRowsLater(_ join: String) {
@@ -68,6 +75,8 @@ import Testing
   @Test(arguments: [
     "SELECT sum(($1 ->> id::text)::int) FROM buyer",
     "SELECT sum(($1 ->> id::text)::int) FROM buyer WHERE $1 ? id::text",
+    "SELECT sum((coalesce($1, '{}') ->> id::text)::int) FROM buyer",
+    "SELECT sum(jsonb_extract_path_text($1, id::text)::int) FROM buyer",
     "SELECT sum(((SELECT $1) ->> id::text)::int) FROM buyer",
     "SELECT sum((jsonb_build_object('in', $1) -> 'in' ->> id::text)::int) FROM buyer",
     "SELECT sum((known ->> id::text)::int) FROM buyer, (SELECT jsonb_agg($1) -> 0 AS known) k",
