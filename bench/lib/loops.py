@@ -14,10 +14,14 @@ CREATE TABLE crate AS
 SELECT id % 5 AS id, string_agg(note, ' ' ORDER BY id) AS words,
   jsonb_build_object('by', id % 5, 'items', jsonb_agg(jsonb_build_object('id', id, 'note', note) ORDER BY id)) AS body
 FROM receipt WHERE id <= 5000 GROUP BY id % 5;
+CREATE TABLE dictionary AS
+SELECT jsonb_object_agg(note, patron) AS patrons, jsonb_agg(jsonb_build_object('id', id, 'note', note) ORDER BY id) AS items
+FROM receipt WHERE id <= 20000;
 CREATE TYPE tally AS (n int, label text);
 
 CREATE FUNCTION label_of(n int) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN n::text; END';
 CREATE FUNCTION region_of(n int) RETURNS int LANGUAGE plpgsql STABLE AS 'BEGIN RETURN n % 50; END';
+CREATE FUNCTION id_at(items jsonb, i int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN items -> i ->> 'id'; END $$;
 CREATE FUNCTION itself(x anyelement) RETURNS anyelement LANGUAGE plpgsql AS 'BEGIN RETURN x; END';
 CREATE FUNCTION all_receipts() RETURNS SETOF receipt LANGUAGE plpgsql AS 'BEGIN RETURN QUERY SELECT * FROM receipt; END';
 CREATE PROCEDURE add_to(INOUT total bigint, n int) LANGUAGE plpgsql AS 'BEGIN total := total + n; END';
@@ -51,6 +55,13 @@ FUNCTIONS = {
     "making_tables": ("form text := 'CREATE TEMP TABLE scratch%s (id int PRIMARY KEY)'",
                       "FOR i IN 1..600 LOOP EXECUTE format(form, i); n := n + 1; END LOOP"),
     "leaving_early": ("r record", "FOR r IN SELECT * FROM receipt ORDER BY made LOOP n := n + r.id; EXIT WHEN n > 99; END LOOP"),
+    "walking_items": ("j jsonb := (SELECT items || '[]' FROM dictionary)",
+                      "FOR i IN 0..jsonb_array_length(j) - 1 LOOP n := n + (j -> i ->> 'id')::int; END LOOP"),
+    "passing_items": ("j jsonb := (SELECT items || '[]' FROM dictionary)",
+                      "FOR i IN 0..jsonb_array_length(j) - 1 LOOP n := n + id_at(j, i); END LOOP"),
+    "looking_up": ("j jsonb := (SELECT patrons || '{}' FROM dictionary)",
+                   "FOR i IN 1..2000 LOOP n := n + (SELECT sum((j ->> note)::int) FROM receipt WHERE id BETWEEN i * 9 AND i * 9 + 8); "
+                   "END LOOP"),
     "newest_receipt": ("r receipt", "FOR i IN 1..20 LOOP SELECT * INTO r FROM receipt ORDER BY made DESC; n := n + r.id; END LOOP"),
 }
 SCHEMA += "".join(

@@ -93,3 +93,12 @@ SELECT leaving_early();
 -- 28 quotients of numerics, computed with and rounded
 SELECT sum(round(x * y, 2)), sum(trunc(x / 3, 4)), sum(floor(x)), sum(x::int), sum((y * 100)::numeric(38, 18)), max(y::text)
 FROM (SELECT id / 7.0 AS x, total / 9973 AS y FROM receipt OFFSET 0) s;
+
+-- 29 the elements of a jsonb variable, by number
+SELECT walking_items();
+
+-- 30 the same, by a function that is given the document
+SELECT passing_items();
+
+-- 31 short queries that look into a jsonb variable
+SELECT looking_up();

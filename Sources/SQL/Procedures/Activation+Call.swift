@@ -14,8 +14,9 @@ extension Activation {
       guard case .slot(let slot) = variable.place else { continue }
       if index < arguments.count {
         // The caller knows a domain's base type.
-        let isDomain = variable.type.domain != 0
-        lend(slot, isDomain ? try convert(arguments[index], variable.type.base, variable.type) : arguments[index])
+        let given = arguments[index]
+        let value = variable.type.domain != 0 ? try convert(given, variable.type.base, variable.type) : given
+        if value.borrowsSame(as: given) { lend(slot, value) } else { store(slot, value) }
       } else if let piece = program.defaults[index] {
         let (value, type) = try self.value(piece)
         store(slot, try convert(value, type, variable.type))

@@ -26,6 +26,8 @@ final class Activation {
   private var lastCast: (from: SQLType, to: SQLType, cast: CompiledExpression)?
   var lastFields: (epoch: Int, of: TypeID, types: [SQLType])?
 
+  // Unsafe: the call that was the innermost before this one outlasts it.
+  @exclusivity(unchecked) private unowned(unsafe) var caller: Activation?
   // Unsafe: the program has its places.
   @exclusivity(unchecked) private unowned(unsafe) var place = Location.entry
   /// Where it is, for the context of errors.
@@ -72,6 +74,30 @@ final class Activation {
     setFound(false)
   }
 
+  /// Makes it the session's innermost call, until `leave`.
+  @inline(__always)
+  func enter() {
+    begin()
+    unsafe Uncounted(session).use { session in
+      unsafe caller = session.routines.innermost
+      unsafe session.routines.innermost = self
+    }
+  }
+
+  @inline(__always)
+  func leave() {
+    unsafe Uncounted(session).use { unsafe $0.routines.innermost = caller }
+    unsafe Uncounted(memory).use { $0.endCall() }
+  }
+
+  /// That of bytes which this call or one of its callers holds. The outermost one's is the longest.
+  ///
+  /// - Parameter callers: how many are asked at most, so that a deep recursion does not pay for its depth.
+  func tenure(of bytes: Bytes, callers: Int = 8) -> Tenure? {
+    let outer = unsafe callers > 0 ? caller?.tenure(of: bytes, callers: callers - 1) : nil
+    return outer ?? memory.tenure(of: bytes)
+  }
+
   /// After a step that may have begun another transaction, or changed how values are read and printed.
   func renew() {
     guard !state.isBegun(session), session.transaction != nil else { return }
@@ -106,8 +132,12 @@ final class Activation {
   /// Before a variable is read otherwise than by an expression: see `ArrayVariable`.
   func closeArray(_ slot: Int) throws(SQLError) { try memory.close(&values[slot], in: slot) }
 
-  /// A value that outlives the call: what a trigger's row consists of.
-  func lend(_ slot: Int, _ value: Value) { values[slot] = value }
+  /// A value that outlives the call: an argument, or what a trigger's row consists of.
+  @inline(__always)
+  func lend(_ slot: Int, _ value: Value) {
+    values[slot] = value
+    unsafe Uncounted(memory).use { $0.noteLent(value) }
+  }
 
   /// Gives a record its columns; the values are null or what they were.
   func setShape(_ record: Int, _ names: [String], _ types: [SQLType], of type: SQLType = .record) throws(SQLError)

@@ -36,7 +36,8 @@ final class ComputedFunction {
     try session.checkDepth()
     let activation: Activation
     if let known = idle.popLast() { activation = known } else { activation = try Activation(program, session) }
-    activation.begin()
+    activation.enter()
+    defer { activation.leave() }
     activation.location = location
     for index in inputs.indices { activation.lend(inputs[index], arguments[index]) }
     do throws(SQLError) {

@@ -29,7 +29,8 @@ final class ComputedTrigger {
     try session.checkDepth()
     let activation: Activation
     if let known = idle.popLast() { activation = known } else { activation = try Activation(program, session) }
-    activation.begin()
+    activation.enter()
+    defer { activation.leave() }
     activation.location = location
     return try session.inTrigger { () throws(SQLError) in
       do throws(SQLError) {

@@ -30,6 +30,8 @@ struct RoutineState {
   var emptyPlan: PlannedStatement?
   /// How many calls are under way.
   var depth = 0
+  /// Unsafe: it is kept alive by whoever has entered it.
+  unowned(unsafe) var innermost: Activation?
   /// How the callers of the volatile functions under way read, the innermost last: known of those that ran a statement.
   var asides: [(transaction: Transaction, reads: Transaction.Aside)?] = []
   /// How many of them run with their owner's rights.
@@ -416,7 +418,8 @@ extension SQLSession {
   ) throws(SQLError) -> T {
     let activation: Activation
     if let idle = program.idle.popLast() { activation = idle } else { activation = try Activation(program, self) }
-    activation.begin()
+    activation.enter()
+    defer { activation.leave() }
     activation.location = .entry
     do throws(SQLError) {
       try arguments(activation)

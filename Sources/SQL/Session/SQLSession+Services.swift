@@ -6,7 +6,8 @@ internal import Values
 extension SQLSession: StatementServices {
   var settingsGeneration: UInt64 { settings.generation }
   var outlines: JSONOutlines {
-    let outlines = knownOutlines ?? JSONOutlines()
+    if let knownOutlines { return knownOutlines }
+    let outlines = JSONOutlines { [unowned self] text in unsafe routines.innermost?.tenure(of: text) }
     knownOutlines = outlines
     return outlines
   }

@@ -11,6 +11,10 @@ package import Syntax
   /// By slot, as far as arrays have had costly changes: those since it was read whole, and what it was when it was last open.
   @safe @exclusivity(unchecked) private var arrays: [(moves: Int, open: OpenArray?)] = []
   private lazy var scratch = Arena(initialBytes: 64)
+  /// The large values that the caller has lent.
+  @safe @exclusivity(unchecked) private var lent: [Bytes] = []
+  /// Those that were asked for: of a slot's home, or without a slot of all that is lent.
+  @safe @exclusivity(unchecked) private var tenures: [(slot: Int?, tenure: Tenure)] = []
 
   package init(count: Int) {
     homes = Array(repeating: nil, count: count)
@@ -45,12 +49,46 @@ package import Syntax
   @inline(__always)
   private func inNextHome<R, E>(_ slot: Int, _ body: (Arena) throws(E) -> R) throws(E) -> R {
     isUsed = true
+    willChange(slot)
     swap(&homes[slot], &spares[slot])
     if homes[slot] == nil { homes[slot] = Arena(initialBytes: 64) }
     return unsafe try homes[slot].uncounted.unsafelyUnwrapped.use { (home) throws(E) in
       home.reset()
       return try body(home)
     }
+  }
+
+  // MARK: Tenures
+
+  /// Of a value that stays as it is until `endCall`.
+  @inline(__always)
+  package func noteLent(_ value: Value) {
+    if value.kind == .bytes, value.bytes.count >= JSONOutlines.sizesBytes.lowerBound { lent.append(value.bytes) }
+  }
+
+  /// Nil unless the bytes are a part of what a variable holds, or of what was lent.
+  package func tenure(of bytes: Bytes) -> Tenure? {
+    let slot = homes.firstIndex { $0?.contains(bytes) == true }
+    guard slot != nil || lent.contains(where: { $0.contains(part: bytes) }) else { return nil }
+    if let known = tenures.first(where: { $0.slot == slot }) { return known.tenure }
+    let tenure = Tenure()
+    tenures.append((slot, tenure))
+    return tenure
+  }
+
+  @inline(__always)
+  private func willChange(_ slot: Int) { if !tenures.isEmpty { endTenure(of: slot) } }
+
+  @inline(never)
+  private func endTenure(of slot: Int) {
+    if let place = tenures.firstIndex(where: { $0.slot == slot }) { tenures.remove(at: place).tenure.end() }
+  }
+
+  /// Also of a call that fails.
+  @inline(__always)
+  package func endCall() {
+    if !lent.isEmpty { lent.removeAll(keepingCapacity: true) }
+    while !tenures.isEmpty { tenures.removeLast().tenure.end() }
   }
 
   // MARK: Arrays
@@ -78,6 +116,7 @@ package import Syntax
     _ element: Value, at place: ArrayPlace, in variable: ArrayVariable, _ array: inout Value, _ arena: Arena
   ) throws(SQLError) {
     let slot = variable.slot
+    willChange(slot)
     if array.isOpened {
       if unsafe try openArray(in: slot).use({ (open) throws(SQLError) in try open.put(element, at: place) }) { return }
       try close(&array, in: slot)

@@ -7,8 +7,8 @@ internal import Syntax
 // members. Values do not say where they come from, so each answer first compares the text with the copy, as far as the answer
 // depends on it. That is far quicker than reading it, and no outline can be out of date.
 //
-// Who gives one document for row after row gives a `LastingText` of it, which never changes. An outline that has compared itself
-// with such a text keeps it alive, and from then on knows it by its address.
+// An outline that has compared itself with all of a text knows it by its address, for the text's `Tenure`. What the variables and
+// arguments of running functions hold has one. Who gives one document for row after row gives a `LastingText` of it.
 
 /// A document that is the same for many rows: a parameter, or what a subquery has computed.
 package struct RepeatedDocument {
@@ -37,15 +37,12 @@ package struct RepeatedDocument {
   }
 }
 
-private final class LastingText {
+/// A copy that never changes; who has its tenure keeps it alive.
+private final class LastingText: Tenure {
   private let arena = Arena(initialBytes: 64)
   let bytes: Bytes
 
   init(_ text: Bytes) { bytes = arena.copy(text) }
-
-  func contains(_ part: Bytes) -> Bool {
-    unsafe part.start >= bytes.start && part.start + part.count <= bytes.start + bytes.count
-  }
 }
 
 /// What is asked of an object or array.
@@ -83,7 +80,7 @@ package final class JSONOutlines {
     var readBytes = 0
     var outline: JSONOutline?
   }
-  fileprivate static let sizesBytes = 1024...16 << 20
+  static let sizesBytes = 1024...16 << 20
   fileprivate static let leastReadings = 8
   private static let mostDocuments = 4
 
@@ -93,8 +90,10 @@ package final class JSONOutlines {
   private var questions = 0
   /// By all outlines so far.
   fileprivate private(set) var comparedBytes = 0
+  private let tenureInFunctions: (Bytes) -> Tenure?
 
-  package init() {}
+  /// - Parameter tenureInFunctions: that of a text, if a running function holds it.
+  package init(tenureInFunctions: @escaping (Bytes) -> Tenure?) { self.tenureInFunctions = tenureInFunctions }
 
   /// The session's, unless the document is too small to have one.
   static func of(_ text: Bytes, _ context: inout EvaluationContext) -> JSONOutlines? {
@@ -133,7 +132,9 @@ package final class JSONOutlines {
     }
     if documents[place].sizeBytes != text.count { documents[place] = Document(sizeBytes: text.count) }
     documents[place].askedAt = questions
-    if !lasting.isEmpty { documents[place].outline?.recognize(text, among: lasting) }
+    documents[place].outline?.recognize(text) {
+      lasting.first { $0.bytes.contains(part: text) } ?? tenureInFunctions(text)
+    }
     return place
   }
 
@@ -162,9 +163,9 @@ private final class JSONOutline {
   private let copy: Bytes
   private var keys: [Bytes] = []
   private var values: [Range<Int32>] = []
-  /// The lasting text that it was last compared with as a whole, or a part of one.
-  private var compared: (text: Bytes, owner: LastingText, isEqual: Bool)?
-  /// For answers since then.
+  /// The text that it was last found to be equal to as a whole.
+  private var known: (text: Bytes, tenure: Tenure)?
+  /// For answers since it last tried to recognize a text.
   private var comparedBytes = 0
   /// After how many it was made.
   let readings: Int
@@ -182,13 +183,13 @@ private final class JSONOutline {
   }
 
   /// Before it is asked about a text of its size. Texts may take turns, so it waits until answers have cost more than this does.
-  func recognize(_ text: Bytes, among lasting: [LastingText]) {
-    guard comparedBytes >= 4 * copy.count, unsafe compared?.text.start != text.start,
-      let owner = lasting.first(where: { $0.contains(text) })
-    else { return }
-    compared = (text, owner, text.equals(copy))
+  func recognize(_ text: Bytes, tenure: () -> Tenure?) {
+    guard comparedBytes >= JSONOutlines.leastReadings * copy.count, !knows(text) else { return }
     comparedBytes = 0
+    if let tenure = tenure(), text.equals(copy) { known = (text, tenure) }
   }
+
+  private func knows(_ text: Bytes) -> Bool { unsafe known?.text.start == text.start && known?.tenure.isOver == false }
 
   /// Nil if the text is another.
   func count(of text: Bytes, _ work: inout Int) -> Int? {
@@ -225,8 +226,7 @@ private final class JSONOutline {
   /// - Parameter work: grows by the bytes that were found to be the same.
   private func isOf(_ text: Bytes, through place: Int, _ work: inout Int) -> Bool {
     let end = values.indices.contains(place) ? min(Int(values[place].upperBound) + 1, copy.count) : copy.count
-    let isKnown = unsafe compared?.text.start == text.start && compared?.isEqual == true
-    if !isKnown {
+    if !knows(text) {
       guard text.prefix(end).equals(copy.prefix(end)) else { return false }
       comparedBytes += end
       work += end

@@ -72,6 +72,10 @@ package import Syntax
     return unsafe Bytes(start: start, count: bytes.count)
   }
 
+  func contains(_ bytes: Bytes) -> Bool {
+    unsafe chunks.contains { unsafe Bytes(UnsafeRawBufferPointer($0)).contains(part: bytes) }
+  }
+
   /// Whether the bytes are what was allocated last here.
   func isLast(_ bytes: Bytes) -> Bool { unsafe bytes.start + (bytes.count + 7) & ~7 == UnsafeRawPointer(cursor) }
 

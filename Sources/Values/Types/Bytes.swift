@@ -57,6 +57,9 @@ internal import Glibc
     return unsafe T(littleEndian: pointer.loadUnaligned(fromByteOffset: offset, as: T.self))
   }
 
+  /// Whether `part` lies within their memory.
+  func contains(part: Bytes) -> Bool { unsafe part.start >= start && part.start + part.count <= start + count }
+
   /// Whether they share memory.
   func overlaps(_ other: Bytes) -> Bool { unsafe start < other.start + other.count && other.start < start + count }
 
