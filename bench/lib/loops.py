@@ -15,7 +15,8 @@ SELECT id % 5 AS id, string_agg(note, ' ' ORDER BY id) AS words,
   jsonb_build_object('by', id % 5, 'items', jsonb_agg(jsonb_build_object('id', id, 'note', note) ORDER BY id)) AS body
 FROM receipt WHERE id <= 5000 GROUP BY id % 5;
 CREATE TABLE dictionary AS
-SELECT jsonb_object_agg(note, patron) AS patrons, jsonb_agg(jsonb_build_object('id', id, 'note', note) ORDER BY id) AS items
+SELECT jsonb_object_agg(note, patron) AS patrons, hstore(array_agg(note), array_agg(patron::text)) AS pairs,
+  jsonb_agg(jsonb_build_object('id', id, 'note', note) ORDER BY id) AS items
 FROM receipt WHERE id <= 20000;
 CREATE TYPE tally AS (n int, label text);
 
@@ -62,6 +63,8 @@ FUNCTIONS = {
     "looking_up": ("j jsonb := (SELECT patrons || '{}' FROM dictionary)",
                    "FOR i IN 1..2000 LOOP n := n + (SELECT sum((j ->> note)::int) FROM receipt WHERE id BETWEEN i * 9 AND i * 9 + 8); "
                    "END LOOP"),
+    "testing_for_empty": ("j jsonb := (SELECT items || '[]' FROM dictionary)",
+                          "WHILE j <> '[]' AND j <> 'null' AND n < 20000 LOOP n := n + 1; END LOOP"),
     "newest_receipt": ("r receipt", "FOR i IN 1..20 LOOP SELECT * INTO r FROM receipt ORDER BY made DESC; n := n + r.id; END LOOP"),
 }
 SCHEMA += "".join(

@@ -102,3 +102,9 @@ SELECT passing_items();
 
 -- 31 short queries that look into a jsonb variable
 SELECT looking_up();
+
+-- 32 a jsonb variable is compared with an empty one
+SELECT testing_for_empty();
+
+-- 33 an hstore as a table to look into
+SELECT sum((pairs -> note)::int) FROM receipt, (SELECT pairs || '' AS pairs FROM dictionary OFFSET 0) d WHERE id <= 20000;

@@ -27,7 +27,7 @@ protocol StatementServices: AnyObject {
   var sessionID: UInt64 { get }
   /// The session's sequence of random().
   var random: RandomState { get set }
-  var outlines: JSONOutlines { get }
+  var outlines: DocumentOutlines { get }
   var sequences: SequenceStore { get }
   var statistics: StatisticsStore { get }
   /// A table has so many rows more, or fewer, if the transaction commits.
@@ -349,7 +349,7 @@ final class ExecutionState: EvaluationHost {
     set { services.random = newValue }
   }
 
-  var outlines: JSONOutlines { services.outlines }
+  var outlines: DocumentOutlines { services.outlines }
 
   func subplan(_ id: Int, _ arguments: Arguments, _ context: inout EvaluationContext) throws(SQLError) -> Value {
     unsafe try Uncounted(subplans[id]).use { (runner) throws(SQLError) in try runner.value(arguments, &context) }

@@ -11,7 +11,7 @@ final class GivenDocument: @unchecked Sendable {
 
   /// Whether a call asks such a document about something of a row.
   static func isAsked(by part: TypedExpression) -> Bool {
-    guard case .call(_, let operands) = part.node, operands.count > 1, operands[0].type.id == .jsonb else {
+    guard case .call(_, let operands) = part.node, operands.count > 1, operands[0].type.id.isDocument else {
       return false
     }
     let isGiven = !operands[0].contains { step in
@@ -27,7 +27,8 @@ final class GivenDocument: @unchecked Sendable {
   static func noted(in part: TypedExpression) -> TypedExpression {
     guard isAsked(by: part), case .call(let asking, var operands) = part.node else { return part }
     let given = GivenDocument()
-    let function = ScalarFunction("given", [.jsonb], returns: .jsonb, .stable) { (a, c) throws(SQLError) in
+    let type = operands[0].type.id
+    let function = ScalarFunction("given", [type], returns: type, .stable) { (a, c) throws(SQLError) in
       unsafe try Uncounted(ExecutionState.of(c)).use { given.value(a[0], in: $0) }
     }
     operands[0] = TypedExpression(.call(function, [operands[0]]), operands[0].type, at: operands[0].position)

@@ -442,7 +442,7 @@ final class MaterializeSource: RowSource {
   private var documents: [(slot: FrameSlot, repeated: RepeatedDocument)]
 
   init(_ state: ExecutionState, _ input: RowSource, _ slots: [FrameSlot], isSteady: Bool, renewsItself: Bool) {
-    documents = slots.filter { state.plan.slotTypes[$0].id == .jsonb }.map { ($0, RepeatedDocument()) }
+    documents = slots.filter { state.plan.slotTypes[$0].id.isDocument }.map { ($0, RepeatedDocument()) }
     self.renewsItself = renewsItself
     self.input = input
     self.isSteady = isSteady

@@ -30,7 +30,7 @@ final class SteadyValue: @unchecked Sendable {
   private init(_ expression: TypedExpression, _ round: Round?) throws(SQLError) {
     self.expression = try CompiledExpression(expression)
     self.round = round
-    if expression.type.id == .jsonb { document = RepeatedDocument() }
+    if expression.type.id.isDocument { document = RepeatedDocument() }
   }
 
   /// The expression with its largest such parts kept.

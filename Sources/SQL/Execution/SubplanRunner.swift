@@ -39,7 +39,7 @@ final class SubplanRunner {
 
   init(_ planned: PlannedSubquery, _ state: ExecutionState) throws(SQLError) {
     self.planned = planned
-    isDocument = planned.columns.first?.type.id == .jsonb
+    isDocument = planned.columns.first?.type.id.isDocument == true
     hashed = try planned.keys.map { (keys) throws(SQLError) in try HashedExistence(keys) }
     let nested = state.nestedBase()
     self.nested = nested

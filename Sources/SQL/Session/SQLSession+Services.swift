@@ -5,9 +5,9 @@ internal import Values
 
 extension SQLSession: StatementServices {
   var settingsGeneration: UInt64 { settings.generation }
-  var outlines: JSONOutlines {
+  var outlines: DocumentOutlines {
     if let knownOutlines { return knownOutlines }
-    let outlines = JSONOutlines { [unowned self] text in unsafe routines.innermost?.tenure(of: text) }
+    let outlines = DocumentOutlines { [unowned self] text in unsafe routines.innermost?.tenure(of: text) }
     knownOutlines = outlines
     return outlines
   }

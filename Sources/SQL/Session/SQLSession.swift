@@ -127,7 +127,7 @@ package final class SQLSession {
   /// The statements that read or write rows at this moment: a function may run one within another.
   @safe @exclusivity(unchecked) var runners: [StatementRunner] = []
   /// To the transaction's end.
-  var knownOutlines: JSONOutlines?
+  var knownOutlines: DocumentOutlines?
   /// LISTEN and NOTIFY: see SQLSession+Notifications.swift.
   @safe @exclusivity(unchecked) var notifications: SessionNotifications?
   /// Called when there is something for `takeNotifications`; on any thread. Set before the first statement.

@@ -63,7 +63,7 @@ package import Syntax
   /// Of a value that stays as it is until `endCall`.
   @inline(__always)
   package func noteLent(_ value: Value) {
-    if value.kind == .bytes, value.bytes.count >= JSONOutlines.sizesBytes.lowerBound { lent.append(value.bytes) }
+    if value.kind == .bytes, value.bytes.count >= DocumentOutlines.sizesBytes.lowerBound { lent.append(value.bytes) }
   }
 
   /// Nil unless the bytes are a part of what a variable holds, or of what was lent.

@@ -47,11 +47,13 @@ extension FunctionRegistry {
     ]
     for (name, comparison, commutator, negator, suffix) in entries.prefix(isOrdered ? 6 : 2) {
       let mask = comparison.mask
+      let isDocumentEquality = order.kind == .jsonb && (comparison == .equal || comparison == .notEqual)
       let entry = ScalarFunction(
         "\(left.info.name)_\(right.info.name)_\(suffix)", [left, right], returns: .bool,
         intrinsic: operand.map { .compare(comparison, $0) }, symbol: name
       ) { (a, _) throws(SQLError) in
-        Value(mask & (1 << UInt8(order.compare(a[0], a[1]) + 1)) != 0)
+        if isDocumentEquality { return Value(JSONOrder.equal(a[0].bytes, a[1].bytes) == (comparison == .equal)) }
+        return Value(mask & (1 << UInt8(order.compare(a[0], a[1]) + 1)) != 0)
       }
       add(Operator(name, left, right, entry, commutator: commutator, negator: negator))
       if name == "<>" { add(Operator("!=", left, right, entry, commutator: commutator, negator: negator)) }

@@ -18,7 +18,7 @@ package protocol EvaluationHost: AnyObject {
   func forgetFigures(role: UInt32, statement: Int64) throws(SQLError)
   /// What random() draws from: one sequence a session, which setseed() begins anew.
   var random: RandomState { get set }
-  var outlines: JSONOutlines { get }
+  var outlines: DocumentOutlines { get }
   /// Throws where the statement is to end.
   func checkInterrupt() throws(SQLError)
 }

@@ -3,12 +3,12 @@ internal import Syntax
 
 /// `@>` of jsonb, in which equal keys and strings have equal bytes.
 struct JSONContainment {
-  private let outlines: JSONOutlines?
+  private let outlines: DocumentOutlines?
   private var meter = StopMeter()
   /// Shorter arrays are read as quickly as they are searched.
   private static let leastSearchedBytes = 64
 
-  private init(_ outlines: JSONOutlines?) { self.outlines = outlines }
+  private init(_ outlines: DocumentOutlines?) { self.outlines = outlines }
 
   static func contains(_ a: Bytes, _ b: Bytes, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
     var test = JSONContainment(.of(a, &context))
@@ -30,7 +30,7 @@ struct JSONContainment {
         return false
       }
       if wanted.range == 1..<b.count - 1, let name = JSONRaw.plain(wanted.key) {
-        guard let value = try JSONStep.member(name).find(in: a, outlines) else { return false }
+        guard let value = try DocumentStep.member(name).find(in: a, outlines) else { return false }
         return try contains(value, wanted.value, depth + 1)
       }
       // The keys of both are in one order: several are found in one reading.

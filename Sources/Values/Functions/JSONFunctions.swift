@@ -18,7 +18,7 @@ extension FunctionRegistry {
           throw SQLError(
             .invalidParameterValue, "cannot get array length of \(kind == .object ? "a non-array" : "a scalar")")
         }
-        return Value(try isBinary ? JSONOutlines.count(a[0].bytes, .of(a[0].bytes, &c)) : JSONRaw.count(a[0].bytes))
+        return Value(try isBinary ? DocumentOutlines.count(a[0].bytes, .of(a[0].bytes, &c)) : JSONRaw.count(a[0].bytes))
       }
       scalar("\(prefix)_strip_nulls", [type], type) { (a, c) throws(SQLError) in
         var buffer = ByteBuffer(capacity: a[0].bytes.count)
@@ -235,7 +235,7 @@ enum JSONFunctions {
       defer { arena.rewind(to: mark) }
       return try JSONRaw.characters(value, arena).equals(key)
     }
-    if JSONKind(text) == .object { return try JSONStep.member(key).find(in: text, isBinary: true, &context) != nil }
+    if JSONKind(text) == .object { return try DocumentStep.member(key).find(in: text, isBinary: true, &context) != nil }
     var cursor = JSONRaw.Cursor(text, .array)
     while try cursor.next() { if try isKey(cursor.value) { return true } }
     return try isKey(text)

@@ -155,7 +155,7 @@ package enum JSONRaw {
     var at = text
     for key in keys {
       if key.isNull { return nil }
-      let step: JSONStep? = JSONKind(at) == .object ? .member(key.bytes) : Int(key.string).map { .item($0) }
+      let step: DocumentStep? = JSONKind(at) == .object ? .member(key.bytes) : Int(key.string).map { .item($0) }
       guard let next = try step?.find(in: at, isBinary: isBinary, &context) else { return nil }
       at = next
     }
@@ -179,17 +179,17 @@ extension FunctionRegistry {
     let texts = TypeID(1009)
     let isBinary = type == .jsonb
     infix("->", type, .text, type) { (a, c) throws(SQLError) in
-      JSONRaw.value(try JSONStep.member(a[1].bytes).find(in: a[0].bytes, isBinary: isBinary, &c))
+      JSONRaw.value(try DocumentStep.member(a[1].bytes).find(in: a[0].bytes, isBinary: isBinary, &c))
     }
     // To these operators a jsonb scalar is an array of itself.
     let element: @Sendable (Arguments, inout EvaluationContext) throws(SQLError) -> Bytes? = {
       (a, c) throws(SQLError) in
       if isBinary, JSONKind(a[0].bytes).isScalar { return a[1].int == 0 || a[1].int == -1 ? a[0].bytes : nil }
-      return try JSONStep.item(Int(a[1].int)).find(in: a[0].bytes, isBinary: isBinary, &c)
+      return try DocumentStep.item(Int(a[1].int)).find(in: a[0].bytes, isBinary: isBinary, &c)
     }
     infix("->", type, .int4, type) { (a, c) throws(SQLError) in JSONRaw.value(try element(a, &c)) }
     infix("->>", type, .text, .text) { (a, c) throws(SQLError) in
-      try JSONRaw.text(try JSONStep.member(a[1].bytes).find(in: a[0].bytes, isBinary: isBinary, &c), c.arena)
+      try JSONRaw.text(try DocumentStep.member(a[1].bytes).find(in: a[0].bytes, isBinary: isBinary, &c), c.arena)
     }
     infix("->>", type, .int4, .text) { (a, c) throws(SQLError) in
       try JSONRaw.text(try element(a, &c), c.arena)

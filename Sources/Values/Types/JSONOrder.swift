@@ -19,9 +19,23 @@ enum JSONOrder {
     return compare(a, &i, b, &j, 0)
   }
 
-  /// Compares the values at two places, which move behind them. Keys are taken for items.
+  /// It reads no further than to the first difference, unless that may be one of `1`, `1.0` and `1.00`.
+  static func equal(_ a: Bytes, _ b: Bytes) -> Bool {
+    if a.equals(b) { return true }
+    let shorter = min(a.count, b.count)
+    var at = 0
+    while at + 8 <= shorter, a.load(at, as: UInt64.self) == b.load(at, as: UInt64.self) { at += 8 }
+    while at < shorter, a[at] == b[at] { at += 1 }
+    func goesOnWithZeros(_ text: Bytes) -> Bool {
+      at < text.count && (text[at] == UInt8(ascii: "0") || text[at] == UInt8(ascii: "."))
+    }
+    return (goesOnWithZeros(a) || goesOnWithZeros(b)) && compare(a, b) == 0
+  }
+
+  /// Compares the values at two places, which move behind them unless they are whole documents. Keys are taken for items.
   private static func compare(_ a: Bytes, _ i: inout Int, _ b: Bytes, _ j: inout Int, _ depth: Int) -> Int {
     let (kind, other) = (JSONKind(a.dropFirst(i)), JSONKind(b.dropFirst(j)))
+    if depth == 0, kind != other { return kind.rawValue < other.rawValue ? -1 : 1 }
     guard kind == other, !kind.isScalar, depth <= JSONText.depthLimit else {
       let (x, y) = (take(a, &i), take(b, &j))
       return kind == other ? compare(scalars: x, y, kind) : kind.rawValue < other.rawValue ? -1 : 1
@@ -31,8 +45,8 @@ enum JSONOrder {
     while true {
       let (hasLeft, hasRight) = (hasItem(a, &i), hasItem(b, &j))
       guard hasLeft, hasRight else {
-        while hasItem(a, &i) { _ = take(a, &i) }
-        while hasItem(b, &j) { _ = take(b, &j) }
+        while depth > 0, hasItem(a, &i) { _ = take(a, &i) }
+        while depth > 0, hasItem(b, &j) { _ = take(b, &j) }
         (i, j) = (min(i + 1, a.count), min(j + 1, b.count))
         return hasLeft ? 1 : hasRight ? -1 : order
       }

@@ -60,10 +60,26 @@ package struct TextPairs {
   }
 
   /// As the subscript, for one name alone: no list is made, and longer names are not read.
-  static func find(_ name: Bytes, in value: Value) throws(SQLError) -> Bytes?? {
-    let found = try range(of: name, in: value.bytes, from: 4)
-    var place = found.lowerBound
-    return found.isEmpty ? nil : pair(value.bytes, &place).map(\.value)
+  static func find(_ name: Bytes, in value: Value, _ context: inout EvaluationContext) throws(SQLError) -> Bytes?? {
+    guard let stored = try DocumentStep.pair(name).find(in: value.bytes, .of(value.bytes, &context)) else { return nil }
+    var place = 0
+    return pair(stored, &place).map(\.value)
+  }
+
+  /// The bytes of a name's pair.
+  static func stored(_ name: Bytes, in bytes: Bytes) throws(SQLError) -> Bytes? {
+    let found = try range(of: name, in: bytes, from: 4)
+    return found.isEmpty ? nil : bytes[found]
+  }
+
+  /// Gives the name of each pair, and where the pair lies.
+  static func forEach(in bytes: Bytes, _ body: (Bytes, Range<Int>) -> Void) throws(SQLError) {
+    var place = 4
+    while place < bytes.count {
+      let start = place
+      guard let name = pair(bytes, &place)?.name else { throw damaged() }
+      body(name, start..<place)
+    }
   }
 
   /// Where the pair of a name lies; where it would, and empty, if there is none.
@@ -96,8 +112,21 @@ package struct TextPairs {
     return nil
   }
 
-  static func compare(_ a: Bytes, _ b: Bytes) -> Int {
-    a.count == b.count ? a.compare(b) : a.count < b.count ? -1 : 1
+  /// Outlines search the names of both types alike.
+  static func compare(_ a: Bytes, _ b: Bytes) -> Int { JSONOrder.compare(keys: a, b) }
+
+  /// Finds names in one value: a few each by itself, more in the list of its pairs.
+  struct Finder {
+    private let value: Value
+    private let pairs: TextPairs?
+
+    init(_ value: Value, names: Int) throws(SQLError) {
+      (self.value, pairs) = (value, names > 4 ? try TextPairs(value) : nil)
+    }
+
+    func find(_ name: Bytes, _ context: inout EvaluationContext) throws(SQLError) -> Bytes?? {
+      if let pairs { pairs[name] } else { try TextPairs.find(name, in: value, &context) }
+    }
   }
 
   // MARK: Making

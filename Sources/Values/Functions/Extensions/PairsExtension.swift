@@ -72,44 +72,66 @@ extension Extension {
     try ArrayView(array.bytes).values.filter { !$0.isNull }.map(\.bytes)
   }
 
+  /// Whether some name of an array is in an hstore; or, if not `isThere`, some is missing.
+  private static func hasName(
+    _ a: Arguments, _ context: inout EvaluationContext, isThere: Bool
+  ) throws(SQLError) -> Bool {
+    let names = try names(a[1])
+    let finder = try TextPairs.Finder(a[0], names: names.count)
+    for name in names where try (finder.find(name, &context) != nil) == isThere { return true }
+    return false
+  }
+
+  private static func contains(_ a: Value, _ b: Value, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
+    // Equal pairs have equal bytes.
+    guard a.bytes.count >= b.bytes.count else { return false }
+    let wanted = try TextPairs(b).list
+    let finder = try TextPairs.Finder(a, names: wanted.count)
+    for pair in wanted where !TextPairs.isValue(try finder.find(pair.name, &context), of: pair) { return false }
+    return true
+  }
+
   private static let searched: [ScalarFunction] =
     [
-      ScalarFunction("fetchval", [.hstore, .text], returns: .text) { (a, _) throws(SQLError) in
-        value(try TextPairs.find(a[1].bytes, in: a[0]) ?? nil)
+      ScalarFunction("fetchval", [.hstore, .text], returns: .text) { (a, c) throws(SQLError) in
+        value(try TextPairs.find(a[1].bytes, in: a[0], &c) ?? nil)
       },
       ScalarFunction("slice_array", [.hstore, texts], returns: texts) { (a, c) throws(SQLError) in
-        let pairs = try TextPairs(a[0])
-        let found = try ArrayView(a[1].bytes).values.map { $0.isNull ? .null : value(pairs[$0.bytes] ?? nil) }
+        var found = try ArrayView(a[1].bytes).values
+        let finder = try TextPairs.Finder(a[0], names: found.count)
+        for place in found.indices where !found[place].isNull {
+          found[place] = value(try finder.find(found[place].bytes, &c) ?? nil)
+        }
         return try ArrayBuilder.make(found, element: .text, c.arena)
       },
       ScalarFunction("slice", [.hstore, texts], returns: .hstore) { (a, c) throws(SQLError) in
-        let pairs = try TextPairs(a[0])
-        let found = try names(a[1]).compactMap { name in pairs[name].map { (name: name, value: $0) } }
+        let names = try names(a[1])
+        let finder = try TextPairs.Finder(a[0], names: names.count)
+        var found: [TextPairs.Pair] = []
+        for name in names { if let value = try finder.find(name, &c) { found.append((name, value)) } }
         return try TextPairs.make(found, c.arena)
       },
-      ScalarFunction("exists_any", [.hstore, texts], returns: .bool) { (a, _) throws(SQLError) in
-        let pairs = try TextPairs(a[0])
-        return Value(try names(a[1]).contains { pairs[$0] != nil })
+      ScalarFunction("exists_any", [.hstore, texts], returns: .bool) { (a, c) throws(SQLError) in
+        Value(try hasName(a, &c, isThere: true))
       },
-      ScalarFunction("exists_all", [.hstore, texts], returns: .bool) { (a, _) throws(SQLError) in
-        let pairs = try TextPairs(a[0])
-        return Value(try names(a[1]).allSatisfy { pairs[$0] != nil })
+      ScalarFunction("exists_all", [.hstore, texts], returns: .bool) { (a, c) throws(SQLError) in
+        Value(try !hasName(a, &c, isThere: false))
       },
-      ScalarFunction("hs_contains", [.hstore, .hstore], returns: .bool) { (a, _) throws(SQLError) in
-        Value(try TextPairs(a[0]).contains(try TextPairs(a[1])))
+      ScalarFunction("hs_contains", [.hstore, .hstore], returns: .bool) { (a, c) throws(SQLError) in
+        Value(try contains(a[0], a[1], &c))
       },
-      ScalarFunction("hs_contained", [.hstore, .hstore], returns: .bool) { (a, _) throws(SQLError) in
-        Value(try TextPairs(a[1]).contains(try TextPairs(a[0])))
+      ScalarFunction("hs_contained", [.hstore, .hstore], returns: .bool) { (a, c) throws(SQLError) in
+        Value(try contains(a[1], a[0], &c))
       },
     ]
     + ["exist", "isexists"].map { name in
-      ScalarFunction(name, [.hstore, .text], returns: .bool) { (a, _) throws(SQLError) in
-        Value(try TextPairs.find(a[1].bytes, in: a[0]) != nil)
+      ScalarFunction(name, [.hstore, .text], returns: .bool) { (a, c) throws(SQLError) in
+        Value(try TextPairs.find(a[1].bytes, in: a[0], &c) != nil)
       }
     }
     + ["defined", "isdefined"].map { name in
-      ScalarFunction(name, [.hstore, .text], returns: .bool) { (a, _) throws(SQLError) in
-        Value(try (TextPairs.find(a[1].bytes, in: a[0]) ?? nil) != nil)
+      ScalarFunction(name, [.hstore, .text], returns: .bool) { (a, c) throws(SQLError) in
+        Value(try (TextPairs.find(a[1].bytes, in: a[0], &c) ?? nil) != nil)
       }
     }
 
@@ -282,11 +304,11 @@ extension Extension {
 
 extension TextPairs {
   /// Whether the pair is here, with the same value.
-  fileprivate func has(_ pair: Pair) -> Bool {
-    guard let own = self[pair.name] else { return false }
+  fileprivate func has(_ pair: Pair) -> Bool { Self.isValue(self[pair.name], of: pair) }
+
+  fileprivate static func isValue(_ found: Bytes??, of pair: Pair) -> Bool {
+    guard let own = found else { return false }
     guard let own, let value = pair.value else { return own == nil && pair.value == nil }
     return own.equals(value)
   }
-
-  fileprivate func contains(_ other: TextPairs) -> Bool { other.list.allSatisfy(has) }
 }

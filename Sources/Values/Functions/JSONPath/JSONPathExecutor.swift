@@ -19,7 +19,7 @@ struct JSONPathExecutor {
   private let arena: Arena
   /// Where the session's zone may be asked for.
   private let format: TextFormat?
-  private let outlines: JSONOutlines?
+  private let outlines: DocumentOutlines?
   /// The array whose elements are being named, and their count once it is known: what `last` is.
   private var innermost: (array: Bytes, count: Int?)?
   private var ignoresStructure: Bool
@@ -85,7 +85,7 @@ struct JSONPathExecutor {
     }
   }
 
-  private mutating func find(_ step: JSONStep, in text: Bytes) throws(SQLError) -> JSONItem? {
+  private mutating func find(_ step: DocumentStep, in text: Bytes) throws(SQLError) -> JSONItem? {
     try reading(text) { [outlines] () throws(SQLError) in try step.find(in: text, outlines) }.map { JSONItem($0) }
   }
 
@@ -123,7 +123,7 @@ struct JSONPathExecutor {
       }
       let count =
         if let known { known } else {
-          try reading(array) { [outlines] () throws(SQLError) in try JSONOutlines.count(array, outlines) }
+          try reading(array) { [outlines] () throws(SQLError) in try DocumentOutlines.count(array, outlines) }
         }
       innermost = (array, count)
       add(count - 1)

@@ -1,7 +1,7 @@
 internal import Platform
 internal import Syntax
 
-// Large jsonb documents that are asked again and again, as by `FOR i IN … LOOP item := list -> i`.
+// Large documents, of jsonb or hstore, that are asked again and again, as by `FOR i IN … LOOP item := list -> i`.
 //
 // The stored text has no offsets. When a document has been read through a few times, a copy is kept with the places of its
 // members. Values do not say where they come from, so each answer first compares the text with the copy, as far as the answer
@@ -9,6 +9,11 @@ internal import Syntax
 //
 // An outline that has compared itself with all of a text knows it by its address, for the text's `Tenure`. What the variables and
 // arguments of running functions hold has one. Who gives one document for row after row gives a `LastingText` of it.
+
+extension TypeID {
+  /// Whether its large values get outlines.
+  package var isDocument: Bool { self == .jsonb || self == .hstore }
+}
 
 /// A document that is the same for many rows: a parameter, or what a subquery has computed.
 package struct RepeatedDocument {
@@ -22,14 +27,15 @@ package struct RepeatedDocument {
 
   package init() {}
 
-  /// `value`, or an equal one that lasts until this is made anew. It must be the same jsonb at each call.
-  package mutating func given(_ value: Value, _ outlines: @autoclosure () -> JSONOutlines) -> Value {
+  /// `value`, or an equal one that lasts until this is made anew. It must be the same document at each call.
+  package mutating func given(_ value: Value, _ outlines: @autoclosure () -> DocumentOutlines) -> Value {
     if let lasting { return Value(lasting.bytes) }
     uses += 1
-    guard uses % JSONOutlines.leastReadings == 0, !value.isNull, JSONOutlines.sizesBytes.contains(value.bytes.count)
+    guard uses % DocumentOutlines.leastReadings == 0, !value.isNull,
+      DocumentOutlines.sizesBytes.contains(value.bytes.count)
     else { return value }
     let outlines = outlines()
-    if uses == JSONOutlines.leastReadings { comparedBytes = outlines.comparedBytes }
+    if uses == DocumentOutlines.leastReadings { comparedBytes = outlines.comparedBytes }
     if outlines.comparedBytes - comparedBytes >= Self.leastComparisons * value.bytes.count, !ProcessMemory.isTight {
       lasting = outlines.makeLasting(value.bytes)
     }
@@ -45,19 +51,21 @@ private final class LastingText: Tenure {
   init(_ text: Bytes) { bytes = arena.copy(text) }
 }
 
-/// What is asked of an object or array.
-enum JSONStep {
+/// What is asked of an object, an array or an hstore.
+enum DocumentStep {
   case member(Bytes)
   /// Negative counts from the end.
   case item(Int)
+  /// It finds the pair as it is stored, with its name.
+  case pair(Bytes)
 
   func find(in text: Bytes, isBinary: Bool, _ context: inout EvaluationContext) throws(SQLError) -> Bytes? {
-    try isBinary ? find(in: text, JSONOutlines.of(text, &context)) : read(text, isBinary: false)
+    try isBinary ? find(in: text, DocumentOutlines.of(text, &context)) : read(text, isBinary: false)
   }
 
-  /// In a jsonb.
-  func find(in text: Bytes, _ outlines: JSONOutlines?) throws(SQLError) -> Bytes? {
-    guard JSONOutlines.sizesBytes.contains(text.count), let outlines else { return try read(text, isBinary: true) }
+  /// Not in a json, whose members have no order.
+  func find(in text: Bytes, _ outlines: DocumentOutlines?) throws(SQLError) -> Bytes? {
+    guard DocumentOutlines.sizesBytes.contains(text.count), let outlines else { return try read(text, isBinary: true) }
     return try outlines.find(self, in: text)
   }
 
@@ -65,26 +73,33 @@ enum JSONStep {
     switch self {
     case .member(let key): try JSONRaw.member(text, key, isBinary: isBinary)
     case .item(let index): try JSONRaw.item(text, index)
+    case .pair(let name): try TextPairs.stored(name, in: text)
     }
   }
 
-  fileprivate var container: JSONKind { if case .member = self { .object } else { .array } }
+  fileprivate func applies(to text: Bytes) -> Bool {
+    switch self {
+    case .member: JSONKind(text) == .object
+    case .item: JSONKind(text) == .array
+    case .pair: true
+    }
+  }
 }
 
 /// The documents that a session has asked last, told apart by their sizes.
-package final class JSONOutlines {
+package final class DocumentOutlines {
   private struct Document {
     var sizeBytes = 0
     var askedAt = 0
     /// Since an outline was last made.
     var readBytes = 0
-    var outline: JSONOutline?
+    var outline: DocumentOutline?
   }
   static let sizesBytes = 1024...16 << 20
   fileprivate static let leastReadings = 8
   private static let mostDocuments = 4
 
-  private var documents = [Document](repeating: Document(), count: JSONOutlines.mostDocuments)
+  private var documents = [Document](repeating: Document(), count: DocumentOutlines.mostDocuments)
   /// The latest last.
   private var lasting: [LastingText] = []
   private var questions = 0
@@ -96,29 +111,29 @@ package final class JSONOutlines {
   package init(tenureInFunctions: @escaping (Bytes) -> Tenure?) { self.tenureInFunctions = tenureInFunctions }
 
   /// The session's, unless the document is too small to have one.
-  static func of(_ text: Bytes, _ context: inout EvaluationContext) -> JSONOutlines? {
+  static func of(_ text: Bytes, _ context: inout EvaluationContext) -> DocumentOutlines? {
     text.count < sizesBytes.lowerBound ? nil : unsafe context.host?.outlines
   }
 
   /// How many elements a jsonb array has.
-  static func count(_ text: Bytes, _ outlines: JSONOutlines?) throws(SQLError) -> Int {
+  static func count(_ text: Bytes, _ outlines: DocumentOutlines?) throws(SQLError) -> Int {
     guard sizesBytes.contains(text.count), let outlines else {
       return try JSONRaw.count(text)
     }
     let place = outlines.place(of: text)
     if let count = outlines.documents[place].outline?.count(of: text, &outlines.comparedBytes) { return count }
-    try outlines.noteRead(text.count, of: text, place)
+    try outlines.noteRead(text.count, of: text, for: .item(-1), place)
     return try JSONRaw.count(text)
   }
 
-  fileprivate func find(_ step: JSONStep, in text: Bytes) throws(SQLError) -> Bytes? {
-    guard JSONKind(text) == step.container else { return nil }
+  fileprivate func find(_ step: DocumentStep, in text: Bytes) throws(SQLError) -> Bytes? {
+    guard step.applies(to: text) else { return nil }
     let place = place(of: text)
     if let known = documents[place].outline?.find(step, in: text, &comparedBytes) { return known }
     let found = try step.read(text, isBinary: true)
     var read = found.map { unsafe $0.start - text.start + $0.count } ?? text.count / 2
     if case .item(..<0) = step { read += text.count }
-    try noteRead(read, of: text, place)
+    try noteRead(read, of: text, for: step, place)
     return found
   }
 
@@ -146,19 +161,19 @@ package final class JSONOutlines {
     return made
   }
 
-  private func noteRead(_ sizeBytes: Int, of text: Bytes, _ place: Int) throws(SQLError) {
+  private func noteRead(_ sizeBytes: Int, of text: Bytes, for step: DocumentStep, _ place: Int) throws(SQLError) {
     documents[place].readBytes += sizeBytes
     // The rows of a table may all have one size: ever fewer of them are outlined in vain.
     let readings = documents[place].outline.map { $0.answers < Self.leastReadings ? 2 * $0.readings : 0 } ?? 0
     let due = max(readings, Self.leastReadings)
     guard documents[place].readBytes / text.count >= due, !ProcessMemory.isTight else { return }
     documents[place].readBytes = 0
-    documents[place].outline = try JSONOutline(text, after: due)
+    documents[place].outline = try DocumentOutline(text, for: step, after: due)
   }
 }
 
 /// Where the members or elements of one document lie.
-private final class JSONOutline {
+private final class DocumentOutline {
   private let arena = Arena(initialBytes: 64)
   private let copy: Bytes
   private var keys: [Bytes] = []
@@ -171,9 +186,16 @@ private final class JSONOutline {
   let readings: Int
   private(set) var answers = 0
 
-  init(_ text: Bytes, after readings: Int) throws(SQLError) {
+  init(_ text: Bytes, for step: DocumentStep, after readings: Int) throws(SQLError) {
     self.readings = readings
     copy = arena.copy(text)
+    if case .pair = step {
+      try TextPairs.forEach(in: copy) { name, place in
+        keys.append(name)
+        values.append(Int32(place.lowerBound)..<Int32(place.upperBound))
+      }
+      return
+    }
     let kind = JSONKind(text)
     var cursor = JSONRaw.Cursor(copy, kind)
     while try cursor.next() {
@@ -184,7 +206,7 @@ private final class JSONOutline {
 
   /// Before it is asked about a text of its size. Texts may take turns, so it waits until answers have cost more than this does.
   func recognize(_ text: Bytes, tenure: () -> Tenure?) {
-    guard comparedBytes >= JSONOutlines.leastReadings * copy.count, !knows(text) else { return }
+    guard comparedBytes >= DocumentOutlines.leastReadings * copy.count, !knows(text) else { return }
     comparedBytes = 0
     if let tenure = tenure(), text.equals(copy) { known = (text, tenure) }
   }
@@ -197,13 +219,13 @@ private final class JSONOutline {
   }
 
   /// Nil if the text is another; else what is there, if anything.
-  func find(_ step: JSONStep, in text: Bytes, _ work: inout Int) -> Bytes?? {
+  func find(_ step: DocumentStep, in text: Bytes, _ work: inout Int) -> Bytes?? {
     let place: Int
     switch step {
     case .item(let index):
       guard isOf(text, through: index, &work) else { return nil }
       place = index < 0 ? values.count + index : index
-    case .member(let key):
+    case .member(let key), .pair(let key):
       place = firstPlace(from: key)
       guard isOf(text, through: place, &work) else { return nil }
       if place < keys.count, !keys[place].equals(key) { return .some(nil) }
