@@ -9,9 +9,9 @@ struct BoundCall {
   /// One for each of the arrangement's inputs, of its parameter's type.
   let arguments: [TypedExpression]
 
-  /// The types that a polymorphic procedure's parameters have here; empty for any other.
+  /// The types that the parameters have here; empty unless the procedure `isSpecialised`.
   var settledTypes: [SQLType] {
-    guard routine.descriptor.isPolymorphic else { return [] }
+    guard routine.descriptor.isSpecialised else { return [] }
     return RoutineEntry.parameters(arguments.map(\.type), entry.arguments.count, entry.variadic)
   }
 

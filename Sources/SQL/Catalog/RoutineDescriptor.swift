@@ -48,6 +48,8 @@ package struct RoutineDescriptor: Hashable, Sendable {
   package var outputs: [Parameter] { parameters.filter(\.isOutput) }
   package var isTrigger: Bool { result.id == .trigger }
   package var isPolymorphic: Bool { parameters.contains { $0.type.id.isPolymorphic } || result.id.isPolymorphic }
+  /// Whether what a call does depends on the types of its arguments: one that has its parameter's domain is not converted again.
+  package var isSpecialised: Bool { isPolymorphic || parameters.contains { $0.isInput && $0.type.domain != 0 } }
 
   /// `name(integer, text)`, as messages show it.
   package var signature: String {

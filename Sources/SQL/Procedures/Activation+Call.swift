@@ -15,7 +15,8 @@ extension Activation {
       if index < arguments.count {
         // The caller knows a domain's base type, but not its length or precision.
         let given = arguments[index]
-        let value = variable.type.domain != 0 ? try convert(given, SQLType(variable.type.id), variable.type) : given
+        let value =
+          program.converts(argument: index) ? try convert(given, SQLType(variable.type.id), variable.type) : given
         if value.borrowsSame(as: given) { lend(slot, value) } else { store(slot, value) }
       } else if let piece = program.defaults[index] {
         let (value, type) = try self.value(piece)

@@ -73,9 +73,11 @@ enum AggregateEntry {
       }
       let state = concrete(body.state, element)
       let arguments = zip(types, given).map { $0.isPolymorphic ? SQLType($1.id) : SQLType($0) }
-      let next = try support(step.registry, step.name, [state] + arguments).function
+      // The first state has not passed its domain's constraints.
+      let taken = [state.base] + arguments
+      let next = try support(step.registry, step.name, taken).function
       guard let final else { return try made(name, arguments, state, state, next, nil, body, descriptor.id) }
-      let (last, result) = try support(final.registry, final.name, [state] + (body.finalTakesAll ? arguments : []))
+      let (last, result) = try support(final.registry, final.name, body.finalTakesAll ? taken : [state.base])
       return try made(name, arguments, state, result, next, last, body, descriptor.id)
     }
     return unsafe AggregateFunction(

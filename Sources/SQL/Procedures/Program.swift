@@ -120,10 +120,19 @@ final class Program {
   /// The slots of the arguments, and those of what OUT parameters give.
   var inputs: [Variable] = [] {
     didSet {
-      inputSlots = inputs.compactMap { if case .slot(let slot) = $0.place, $0.type.domain == 0 { slot } else { nil } }
+      inputSlots = inputs.indices.compactMap {
+        if case .slot(let slot) = inputs[$0].place, !converts(argument: $0) { slot } else { nil }
+      }
     }
   }
-  /// Those of inputs that take any value of their type: of all, if nothing is to be checked.
+  /// Those of the calls that it was made for, as far as they are known.
+  var argumentTypes: [SQLType] = []
+  /// Whether an argument has yet to become a value of its parameter's domain.
+  func converts(argument place: Int) -> Bool {
+    let domain = inputs[place].type.domain
+    return domain != 0 && (place >= argumentTypes.count || argumentTypes[place].domain != domain)
+  }
+  /// Those of inputs that take their arguments as they are: of all, if nothing is to be checked.
   private(set) var inputSlots: [Int] = []
   var outputs: [Variable] = []
   /// The defaults of the last inputs, by their place among all.

@@ -37,7 +37,7 @@ struct ProgramMaker {
   }
 
   /// - Parameters:
-  ///   - types: of the arguments, for polymorphic parameters.
+  ///   - types: of the arguments, for a routine that `isSpecialised`.
   ///   - table: for a trigger's function.
   func make(_ routine: Routine, types: [SQLType], table: TableDescriptor?) throws(SQLError) -> Program {
     let program = try make(routine.descriptor, types: types, table: table)
@@ -57,6 +57,7 @@ struct ProgramMaker {
     program.catalogSerial = catalog.serial
     program.dependsOnCatalog = descriptor.result.id.isComposite || table != nil
     for index in program.columns.indices { program.columns[index].type = settled.type(program.columns[index].type) }
+    program.argumentTypes = types
     let level = NameLevel(nil, label: descriptor.name)
     addParameters(descriptor, settled, program, level)
     if descriptor.language == "sql" {
@@ -177,7 +178,7 @@ extension RoutineDescriptor {
     }
     let outputs = self.outputs
     if outputs.count > 1 || (returnsSet && outputs.count == 1) {
-      return outputs.enumerated().map { ($1.name.isEmpty ? "column\($0 + 1)" : $1.name, SQLType($1.type.id)) }
+      return outputs.enumerated().map { ($1.name.isEmpty ? "column\($0 + 1)" : $1.name, $1.type.unmodified) }
     }
     return returnsSet || result.id == .record ? [(name, result)] : nil
   }

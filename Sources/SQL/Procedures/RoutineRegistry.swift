@@ -264,9 +264,9 @@ extension FunctionRegistry {
   ) {
     let descriptor = routine.descriptor
     if let columns {
-      add(RoutineEntry.rows(routine, name, types, variadic, columns, known: descriptor.isPolymorphic ? nil : []))
+      add(RoutineEntry.rows(routine, name, types, variadic, columns, known: descriptor.isSpecialised ? nil : []))
     } else {
-      add(RoutineEntry.scalar(routine, name, types, variadic, known: descriptor.isPolymorphic ? nil : []))
+      add(RoutineEntry.scalar(routine, name, types, variadic, known: descriptor.isSpecialised ? nil : []))
     }
   }
 }
@@ -293,7 +293,7 @@ enum RoutineEntry {
     return known.prefix(fixed) + [SQLType.array(of: known[fixed].id) ?? .text]
   }
 
-  /// - Parameter known: the types of the arguments of a polymorphic function; nil where they are not known yet.
+  /// - Parameter known: the types of the arguments of a function that `isSpecialised`; nil where they are not known yet.
   static func scalar(
     _ routine: Routine, _ name: String, _ types: [TypeID], _ variadic: TypeID?, known: [SQLType]?
   ) -> ScalarFunction {
