@@ -56,10 +56,10 @@ final class Activation {
     shapes = program.records.map { $0.fixed?.missable }
     state = try ExecutionState(try session.emptyPlan(), services: session)
     evaluator = EvaluatingSource(state)
-    lend()
+    lendVariables()
   }
 
-  private func lend() {
+  private func lendVariables() {
     unsafe evaluator.context.setParameters(values.pointer, count: values.count)
     unsafe evaluator.context.variables = Uncounted(memory)
   }
@@ -84,6 +84,7 @@ final class Activation {
     }
   }
 
+  /// Before anything else is evaluated: by then it may be among its program's idle ones.
   @inline(__always)
   func leave() {
     unsafe Uncounted(session).use { unsafe $0.routines.innermost = caller }
@@ -122,7 +123,7 @@ final class Activation {
     for slot in 0..<values.count { wider[slot] = values[slot] }
     values = wider
     memory.grow(to: wider.count)
-    lend()
+    lendVariables()
   }
 
   // MARK: Variables
@@ -132,7 +133,7 @@ final class Activation {
   /// Before a variable is read otherwise than by an expression: see `ArrayVariable`.
   func closeArray(_ slot: Int) throws(SQLError) { try memory.close(&values[slot], in: slot) }
 
-  /// A value that outlives the call: an argument, or what a trigger's row consists of.
+  /// A value whose bytes, if it has any, stay as they are until the call is left: an argument, or a column of a trigger's row.
   @inline(__always)
   func lend(_ slot: Int, _ value: Value) {
     values[slot] = value

@@ -298,6 +298,7 @@ package import Syntax
 
   /// No variable has a value any more.
   package func reset() {
+    endCall()
     guard isUsed else { return }
     for index in homes.indices {
       homes[index]?.reset()

@@ -77,6 +77,8 @@ enum DocumentStep {
     }
   }
 
+  fileprivate var isOfPairs: Bool { if case .pair = self { true } else { false } }
+
   fileprivate func applies(to text: Bytes) -> Bool {
     switch self {
     case .member: JSONKind(text) == .object
@@ -87,6 +89,8 @@ enum DocumentStep {
 }
 
 /// The documents that a session has asked last, told apart by their sizes.
+///
+/// No outline of a jsonb answers for an hstore: their first bytes differ.
 package final class DocumentOutlines {
   private struct Document {
     var sizeBytes = 0
@@ -117,13 +121,16 @@ package final class DocumentOutlines {
 
   /// How many elements a jsonb array has.
   static func count(_ text: Bytes, _ outlines: DocumentOutlines?) throws(SQLError) -> Int {
-    guard sizesBytes.contains(text.count), let outlines else {
-      return try JSONRaw.count(text)
-    }
-    let place = outlines.place(of: text)
-    if let count = outlines.documents[place].outline?.count(of: text, &outlines.comparedBytes) { return count }
-    try outlines.noteRead(text.count, of: text, for: .item(-1), place)
-    return try JSONRaw.count(text)
+    if let count = try outlines?.outlinedCount(of: text, isPairs: false) { count } else { try JSONRaw.count(text) }
+  }
+
+  /// How many members a text has, if it has an outline. If not, the caller is taken to read all of it.
+  func outlinedCount(of text: Bytes, isPairs: Bool) throws(SQLError) -> Int? {
+    guard Self.sizesBytes.contains(text.count) else { return nil }
+    let place = place(of: text)
+    if let count = documents[place].outline?.count(of: text, &comparedBytes) { return count }
+    try noteRead(text.count, of: text, isPairs: isPairs, place)
+    return nil
   }
 
   fileprivate func find(_ step: DocumentStep, in text: Bytes) throws(SQLError) -> Bytes? {
@@ -133,7 +140,7 @@ package final class DocumentOutlines {
     let found = try step.read(text, isBinary: true)
     var read = found.map { unsafe $0.start - text.start + $0.count } ?? text.count / 2
     if case .item(..<0) = step { read += text.count }
-    try noteRead(read, of: text, for: step, place)
+    try noteRead(read, of: text, isPairs: step.isOfPairs, place)
     return found
   }
 
@@ -161,14 +168,15 @@ package final class DocumentOutlines {
     return made
   }
 
-  private func noteRead(_ sizeBytes: Int, of text: Bytes, for step: DocumentStep, _ place: Int) throws(SQLError) {
+  private func noteRead(_ sizeBytes: Int, of text: Bytes, isPairs: Bool, _ place: Int) throws(SQLError) {
     documents[place].readBytes += sizeBytes
     // The rows of a table may all have one size: ever fewer of them are outlined in vain.
     let readings = documents[place].outline.map { $0.answers < Self.leastReadings ? 2 * $0.readings : 0 } ?? 0
-    let due = max(readings, Self.leastReadings)
+    // An hstore is read far quicker than a jsonb, and outlined no quicker.
+    let due = max(readings, Self.leastReadings * (isPairs ? 8 : 1))
     guard documents[place].readBytes / text.count >= due, !ProcessMemory.isTight else { return }
     documents[place].readBytes = 0
-    documents[place].outline = try DocumentOutline(text, for: step, after: due)
+    documents[place].outline = try DocumentOutline(text, isPairs: isPairs, after: due)
   }
 }
 
@@ -186,10 +194,10 @@ private final class DocumentOutline {
   let readings: Int
   private(set) var answers = 0
 
-  init(_ text: Bytes, for step: DocumentStep, after readings: Int) throws(SQLError) {
+  init(_ text: Bytes, isPairs: Bool, after readings: Int) throws(SQLError) {
     self.readings = readings
     copy = arena.copy(text)
-    if case .pair = step {
+    if isPairs {
       try TextPairs.forEach(in: copy) { name, place in
         keys.append(name)
         values.append(Int32(place.lowerBound)..<Int32(place.upperBound))

@@ -115,13 +115,17 @@ package struct TextPairs {
   /// Outlines search the names of both types alike.
   static func compare(_ a: Bytes, _ b: Bytes) -> Int { JSONOrder.compare(keys: a, b) }
 
-  /// Finds names in one value: a few each by itself, more in the list of its pairs.
+  /// Finds names in one value: in its outline if it has one, else in the list of its pairs.
   struct Finder {
+    /// For each name an outline may compare the value with its copy.
+    private static let mostNamesByOutline = 16
     private let value: Value
     private let pairs: TextPairs?
 
-    init(_ value: Value, names: Int) throws(SQLError) {
-      (self.value, pairs) = (value, names > 4 ? try TextPairs(value) : nil)
+    init(_ value: Value, names: Int, _ context: inout EvaluationContext) throws(SQLError) {
+      let outlines = (2...Self.mostNamesByOutline).contains(names) ? DocumentOutlines.of(value.bytes, &context) : nil
+      let isOutlined = try outlines?.outlinedCount(of: value.bytes, isPairs: true) != nil
+      (self.value, pairs) = (value, names > 1 && !isOutlined ? try TextPairs(value) : nil)
     }
 
     func find(_ name: Bytes, _ context: inout EvaluationContext) throws(SQLError) -> Bytes?? {

@@ -77,7 +77,7 @@ extension Extension {
     _ a: Arguments, _ context: inout EvaluationContext, isThere: Bool
   ) throws(SQLError) -> Bool {
     let names = try names(a[1])
-    let finder = try TextPairs.Finder(a[0], names: names.count)
+    let finder = try TextPairs.Finder(a[0], names: names.count, &context)
     for name in names where try (finder.find(name, &context) != nil) == isThere { return true }
     return false
   }
@@ -86,7 +86,7 @@ extension Extension {
     // Equal pairs have equal bytes.
     guard a.bytes.count >= b.bytes.count else { return false }
     let wanted = try TextPairs(b).list
-    let finder = try TextPairs.Finder(a, names: wanted.count)
+    let finder = try TextPairs.Finder(a, names: wanted.count, &context)
     for pair in wanted where !TextPairs.isValue(try finder.find(pair.name, &context), of: pair) { return false }
     return true
   }
@@ -98,7 +98,7 @@ extension Extension {
       },
       ScalarFunction("slice_array", [.hstore, texts], returns: texts) { (a, c) throws(SQLError) in
         var found = try ArrayView(a[1].bytes).values
-        let finder = try TextPairs.Finder(a[0], names: found.count)
+        let finder = try TextPairs.Finder(a[0], names: found.count, &c)
         for place in found.indices where !found[place].isNull {
           found[place] = value(try finder.find(found[place].bytes, &c) ?? nil)
         }
@@ -106,7 +106,7 @@ extension Extension {
       },
       ScalarFunction("slice", [.hstore, texts], returns: .hstore) { (a, c) throws(SQLError) in
         let names = try names(a[1])
-        let finder = try TextPairs.Finder(a[0], names: names.count)
+        let finder = try TextPairs.Finder(a[0], names: names.count, &c)
         var found: [TextPairs.Pair] = []
         for name in names { if let value = try finder.find(name, &c) { found.append((name, value)) } }
         return try TextPairs.make(found, c.arena)
