@@ -89,6 +89,13 @@ final class NameLevel {
 
   func add(_ variable: Variable, as name: String? = nil) { variables[name ?? variable.name] = variable }
 
+  /// Without what is added later, here or around.
+  func copy() -> NameLevel {
+    let copy = NameLevel(parent?.copy(), label: label)
+    copy.variables = variables
+    return copy
+  }
+
   func find(_ name: String) -> Variable? { variables[name] ?? parent?.find(name) }
 
   func find(_ name: String, inBlock label: String) -> Variable? {

@@ -33,14 +33,9 @@ struct ProgramCompiler {
   }
 
   private func piece(_ fragment: Syntax.Fragment, _ wanted: SQLType? = nil) -> Piece {
-    let hidden = undeclared.intersection(fragment.words)
-    guard !hidden.isEmpty else { return Piece(fragment, level, wanted: wanted) }
-    // Its names are looked up when it first runs. By then the block has all its variables, which hide those outside.
-    let present = NameLevel(level, label: nil)
-    for name in hidden {
-      if let variable = level.find(name) { present.add(variable, as: name) }
-    }
-    return Piece(fragment, present, wanted: wanted)
+    // Its names are looked up when it first runs. By then the block has all its variables, which would hide those outside and
+    // clash with columns.
+    Piece(fragment, undeclared.isDisjoint(with: fragment.words) ? level : level.copy(), wanted: wanted)
   }
   private func piece(_ fragment: Syntax.Fragment?) -> Piece? { fragment.map { piece($0) } }
   private func piece(_ query: Syntax.Fragment, reading rows: RowsRead) -> Piece {
