@@ -71,31 +71,43 @@ extension Engine {
 extension ReadState {
   /// A cursor over what `snapshot` shows of a range.
   ///
-  /// - Parameter takesStaged: false for the records themselves.
+  /// - Parameters:
+  ///   - takesStaged: false for the records themselves.
+  ///   - stems: of all ranges that it will be moved to; nil: this one's.
   func openRange(
     _ range: KeyRange, at snapshot: Version, _ direction: Direction, cacheUse: CacheUse,
-    abridged: AbridgedReading? = nil, takesStaged: Bool = true
+    abridged: AbridgedReading? = nil, takesStaged: Bool = true, stems: StemInterval? = nil
   ) throws(StorageError) -> VisibleCursor<EngineSource> {
     // Records are kept as they are until they are taken in.
     guard snapshot >= tables.readFloor || !takesStaged else { throw tables.tooOld(snapshot) }
-    var sources: [(cursor: EngineSource, newestVersion: Version)] = []
+    let sources = MergingCursor<EngineSource>(
+      capacity: memtables.count + staged.reduce(tables.runCount) { $0 + $1.count })
+    let stems = stems ?? StemInterval(range)
     var deletions: [RangeDeletions] = []
     for memtable in memtables where memtable.oldestVersion <= snapshot {
       // What the writer adds from now on is beyond the snapshot: passing over it is no loss.
       let bound = memtable.newestVersion
-      if memtable.count > 0 { sources.append((.memtable(MemtableCursor(memtable)), bound)) }
-      deletions += memtable.rangeDeletions.filter { $0.concerns(range, at: snapshot) }
+      if memtable.count > 0, unsafe memtable.tree.mayHave(stems) {
+        sources.add(.memtable(MemtableCursor(memtable)), newestVersion: bound)
+      }
+      if unsafe memtable.tree.hasRangeDeletions { deletions += memtable.rangeDeletions }
     }
     let inMemory = sources.count
     for interval in staged.joined() where takesStaged && interval.version <= snapshot {
       let cursor = TakenCursor(interval, in: self, cacheUse)
-      if try cursor.hasAny(of: range) { sources.append((.taken(cursor), interval.version)) }
+      if try cursor.hasAny(of: range) { sources.add(.taken(cursor), newestVersion: interval.version) }
     }
-    for source in tables.makeCursors(maximumVersion: snapshot, cacheUse: cacheUse, abridged: abridged) {
-      sources.append((.level(source.cursor), source.newestVersion))
+    let bounds = CursorBounds(range)
+    for place in 0..<tables.runCount {
+      unsafe tables.references[place].withUncounted { run in
+        if run.hasRangeDeletions { run.addRangeDeletions(in: range, to: &deletions) }
+        guard run.minimumVersion <= snapshot, run.stems.meet(stems) else { return }
+        let cursor = LevelCursor(run, maximumVersion: snapshot, cacheUse: cacheUse, abridged: abridged, bounds: bounds)
+        sources.add(.level(cursor), newestVersion: run.maximumVersion)
+      }
     }
-    deletions += tables.rangeDeletions(in: range).filter { $0.concerns(range, at: snapshot) }
-    let cursor = VisibleCursor(MergingCursor(sources), deletions, range, at: snapshot, direction)
+    if !deletions.isEmpty { deletions.removeAll { !$0.concerns(range, at: snapshot) } }
+    let cursor = VisibleCursor(sources, deletions, range, at: snapshot, direction, bounds: bounds)
     if takesStaged { cursor.tell(gaps, litter, memtables: inMemory) }
     return cursor
   }

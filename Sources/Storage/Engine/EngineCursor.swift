@@ -174,6 +174,8 @@ package final class EngineCursor {
   /// Keeps memtables and tables.
   @exclusivity(unchecked) private var holder: ReadStateHolder
   private var range: KeyRange
+  /// Runs without any of these are left out.
+  private var stems: StemInterval
   private let snapshot: Version
   private let direction: Direction
   private let cacheUse: CacheUse
@@ -184,6 +186,7 @@ package final class EngineCursor {
     _ abridged: AbridgedReading?
   ) throws(StorageError) {
     self.range = range
+    stems = StemInterval(range)
     self.snapshot = snapshot
     self.direction = direction
     self.cacheUse = cacheUse
@@ -194,6 +197,7 @@ package final class EngineCursor {
   /// After `next` or `seek` threw for damage that has been mended: goes on behind what was given, in the tables of now.
   package func reopen(in engine: Engine) throws(StorageError) {
     range = unsafe cursor.rest(of: range)
+    stems = StemInterval(range)
     let (cursor, holder) = try engine.openRange(range, at: snapshot, direction, cacheUse, abridged)
     unsafe self.cursor = cursor
     unsafe self.holder = holder
@@ -207,8 +211,20 @@ package final class EngineCursor {
     let hasDeletions = unsafe other.lower.withUnsafeBytes { lower in
       unsafe upper.withUnsafeBytes { unsafe state.hasRangeDeletions(from: lower, through: $0, at: snapshot) }
     }
-    guard !hasDeletions, unsafe Uncounted(cursor).use({ $0.begin(other) }) else { return false }
+    guard !hasDeletions, stems.contains(StemInterval(other)) || takeAllRuns(other),
+      unsafe Uncounted(cursor).use({ $0.begin(other) })
+    else { return false }
     range = other
+    return true
+  }
+
+  @inline(never)
+  private func takeAllRuns(_ other: KeyRange) -> Bool {
+    let all = StemInterval(KeyRange.all)
+    let wider = unsafe try? holder.state.openRange(
+      other, at: snapshot, direction, cacheUse: cacheUse, abridged: abridged, stems: all)
+    guard let wider else { return false }
+    unsafe (cursor, stems) = (wider, all)
     return true
   }
 

@@ -23,29 +23,45 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
 
   private let sources: UnsafeMutableBufferPointer<Source>
   /// For each source a bound of the versions that it holds.
-  private let newestVersions: [Version]
+  private let newestVersions: UnsafeMutablePointer<Version>
   private let heap: UnsafeMutablePointer<Head>
   @exclusivity(unchecked) private var heapCount = 0
   @exclusivity(unchecked) private var isForward = true
   /// One for each source.
   @exclusivity(unchecked) private var voids: UnsafeMutablePointer<VoidRange>?
 
-  /// - Parameter sources: each with a version that is at least as new as all of its entries.
-  package init(_ sources: [(cursor: Source, newestVersion: Version)]) {
-    unsafe self.sources = .allocate(capacity: max(sources.count, 1))
-    for (index, source) in sources.enumerated() {
-      unsafe (self.sources.baseAddress! + index).initialize(to: source.cursor)
-    }
-    count = sources.count
-    newestVersions = sources.map(\.newestVersion)
-    unsafe heap = .allocate(capacity: max(sources.count, 1))
+  package convenience init(_ sources: [(cursor: Source, newestVersion: Version)]) {
+    self.init(capacity: sources.count)
+    for source in sources { add(source.cursor, newestVersion: source.newestVersion) }
   }
 
-  private let count: Int
+  /// With room for so many sources, in one allocation: short scans make a cursor each.
+  init(capacity: Int) {
+    let sizeBytes = unsafe MemoryLayout<Head>.stride + MemoryLayout<Version>.stride + MemoryLayout<Source>.stride
+    precondition(MemoryLayout<Source>.alignment <= 8)
+    let memory = UnsafeMutableRawPointer.allocate(byteCount: max(capacity, 1) * sizeBytes, alignment: 8)
+    unsafe heap = memory.bindMemory(to: Head.self, capacity: capacity)
+    unsafe newestVersions = UnsafeMutableRawPointer(heap + capacity).bindMemory(to: Version.self, capacity: capacity)
+    let first = unsafe UnsafeMutableRawPointer(newestVersions + capacity).bindMemory(
+      to: Source.self, capacity: capacity)
+    unsafe sources = UnsafeMutableBufferPointer(start: first, count: capacity)
+  }
+
+  /// Before the first seek.
+  ///
+  /// - Parameter newestVersion: at least as new as all of its entries.
+  @inline(__always)
+  func add(_ source: Source, newestVersion: Version) {
+    precondition(unsafe count < sources.count)
+    unsafe sources.initializeElement(at: count, to: source)
+    unsafe (newestVersions + count).initialize(to: newestVersion)
+    count += 1
+  }
+
+  @safe @exclusivity(unchecked) private(set) var count = 0
 
   deinit {
-    unsafe sources.baseAddress!.deinitialize(count: count)
-    unsafe sources.deallocate()
+    for index in 0..<count { unsafe sources.deinitializeElement(at: index) }
     unsafe heap.deallocate()
     unsafe voids?.deallocate()
   }
@@ -126,7 +142,7 @@ package final class MergingCursor<Source: InternalCursor>: InternalCursor {
   /// `key` when running backwards); the others stay. The direction stays.
   package func skip(to key: UnsafeRawBufferPointer, olderThan version: Version) throws(StorageError) {
     unsafe heapCount = 0
-    for index in 0..<count where newestVersions[index] < version {
+    for index in 0..<count where unsafe newestVersions[index] < version {
       guard unsafe sources[index].isValid else { continue }
       let order = unsafe compareKeys(sources[index].key, key)
       if unsafe isForward, order < 0 {

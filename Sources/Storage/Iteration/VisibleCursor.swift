@@ -47,8 +47,8 @@ package final class VisibleCursor<Base: InternalCursor> {
   /// The key that was decided last; or one that was only sought, if `isSought`.
   private let lastKey = OwnedBytes()
   @exclusivity(unchecked) private var isSought = false
-  /// Backward: the value of the current key, copied.
-  private let lastValue = OwnedBytes()
+  /// Backward: the value of the current key, copied. Forward it is not used, and takes no memory of its own.
+  private let lastValue: OwnedBytes
   @exclusivity(unchecked) private var lastVersion = Version.zero
   @exclusivity(unchecked) private var state = State.new
   /// It has had another range before this one.
@@ -64,15 +64,17 @@ package final class VisibleCursor<Base: InternalCursor> {
     case ended
   }
 
+  /// - Parameter bounds: those of `range`, where the sources have them too.
   package init(
     _ base: MergingCursor<Base>, _ deletions: [RangeDeletions], _ range: KeyRange, at snapshot: Version,
-    _ direction: Direction
+    _ direction: Direction, bounds: CursorBounds? = nil
   ) {
     self.base = base
     self.snapshot = snapshot
     isForward = direction == .forward
-    lower = OwnedBytes(range.lower)
-    upper = range.upper.map { OwnedBytes($0) }
+    lastValue = direction == .forward ? lastKey : OwnedBytes()
+    let bounds = bounds ?? CursorBounds(range)
+    (lower, upper) = (bounds.lower, bounds.upper)
     unsafe self.deletions = RangeDeletionProbe(deletions, snapshot)
     hasDeletions = !deletions.isEmpty
     if range.isEmpty { unsafe state = .ended }

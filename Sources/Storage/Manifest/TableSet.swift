@@ -151,14 +151,7 @@ package final class TableSet: @unchecked Sendable {
   /// Range deletions of tables that reach into `range`.
   package func rangeDeletions(in range: KeyRange = .all) -> [RangeDeletions] {
     var result: [RangeDeletions] = []
-    for run in runs where run.hasRangeDeletions {
-      for table in run.tables
-      where !table.rangeDeletions.isEmpty
-        && table.metadata.overlaps(range.lower, range.upper, highIsExclusive: range.upper != nil)
-      {
-        result.append(table.rangeDeletions)
-      }
-    }
+    for run in runs where run.hasRangeDeletions { run.addRangeDeletions(in: range, to: &result) }
     return result
   }
 

@@ -27,8 +27,11 @@ enum TreeLayout {
 
   @inline(__always)
   static func subspace(of key: UnsafeRawBufferPointer) -> Int {
-    subspaces + Int((key.count > 4 ? unsafe key[4] : 0) & 63) * 8
+    subspace(fifthByte: key.count > 4 ? unsafe key[4] : 0)
   }
+
+  @inline(__always)
+  static func subspace(fifthByte: UInt8) -> Int { subspaces + Int(fifthByte & 63) * 8 }
 }
 
 /// A view of a memtable's tree for readers; trivial, so that it can be kept in plain memory. Whoever uses it keeps the
@@ -129,5 +132,11 @@ struct MemtableTree {
     guard offset != 0 else { return nil }
     let record = unsafe MemtableRecord(base, offset)
     return unsafe record.hasKey(key) ? record.newest(atMost: snapshot, base) : nil
+  }
+
+  /// False where no key has any of the stems.
+  func mayHave(_ stems: StemInterval) -> Bool {
+    guard let byte = stems.onlyLastByte else { return true }
+    return unsafe base.atomic64(TreeLayout.subspace(fifthByte: byte)).pointee.load(ordering: .acquiring) > 0
   }
 }

@@ -8,6 +8,7 @@ package final class LevelCursor: InternalCursor {
   private let maximumVersion: Version
   private let cacheUse: CacheUse
   private let abridged: AbridgedReading?
+  private let bounds: CursorBounds?
   @exclusivity(unchecked) private var position = -1
   @exclusivity(unchecked) private var cursor: TableCursor?
   @exclusivity(unchecked) private var hasEntry = false
@@ -15,8 +16,9 @@ package final class LevelCursor: InternalCursor {
 
   package init(
     _ run: TableRun, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
-    cacheUse: CacheUse = .fill, abridged: AbridgedReading? = nil
+    cacheUse: CacheUse = .fill, abridged: AbridgedReading? = nil, bounds: CursorBounds? = nil
   ) {
+    self.bounds = bounds
     self.run = run
     self.minimumVersion = minimumVersion
     self.maximumVersion = maximumVersion
@@ -119,7 +121,7 @@ package final class LevelCursor: InternalCursor {
     unsafe position = index
     unsafe cursor = TableCursor(
       run.tables[index], minimumVersion: minimumVersion, maximumVersion: maximumVersion, cacheUse: cacheUse,
-      abridged: abridged)
+      abridged: abridged, bounds: bounds)
     if let batch = unsafe batch { unsafe cursor?.giveBlocks(to: batch) }
   }
 

@@ -33,6 +33,8 @@ package final class Table: @unchecked Sendable {
   package let metadata: TableMetadata
   package let rangeDeletions: RangeDeletions
   let hasRangeDeletions: Bool
+  /// Those that its entries may have, ascending.
+  let stems: [StemInterval]
   package let path: String
   let number: UInt64
   let file: any DiskFile
@@ -72,7 +74,9 @@ package final class Table: @unchecked Sendable {
     footer = try Self.readFooter(file, sizeBytes: fileSizeBytes, expected: expected)
     let reader = BlockReader(
       file: file, dataEnd: fileSizeBytes - UInt64(TableFormat.footerSizeBytes), table: number, memory: cache.memory)
-    var found = try Self.readProperties(reader, footer.properties)
+    let properties = try Self.readProperties(reader, footer.properties)
+    var found = properties.metadata
+    stems = properties.stems ?? [StemInterval(found)]
     found.fileHash = footer.fileHash
     found.sizeBytes = fileSizeBytes
     found.number = number
@@ -158,12 +162,14 @@ package final class Table: @unchecked Sendable {
     return footer
   }
 
-  private static func readProperties(_ reader: BlockReader, _ handle: BlockHandle) throws(StorageError) -> TableMetadata
+  private static func readProperties(_ reader: BlockReader, _ handle: BlockHandle) throws(StorageError)
+    -> (metadata: TableMetadata, stems: [StemInterval]?)
   {
     let block = unsafe try reader.read(handle, "properties")
     defer { unsafe block.release() }
     do throws(DecodingError) {
-      return unsafe try TableMetadata.decode(UnsafeRawBufferPointer(start: block.bytes, count: block.pointee.sizeBytes))
+      let bytes = unsafe UnsafeRawBufferPointer(start: block.bytes, count: block.pointee.sizeBytes)
+      return unsafe (try TableMetadata.decode(bytes), try StemList.decode(bytes))
     } catch { throw reader.damage(handle.offset, "properties (\(error))") }
   }
 

@@ -31,6 +31,7 @@ package final class TableBuilder {
   private let longSizeBytes: Int
   private var format = TableFormat.plainVersion
   private var metadata = TableMetadata()
+  private var stems = StemList()
   private var rangeDeletions: [RangeDeletionBuilder.OwnedFragment] = []
 
   /// Not written yet; `written` bytes are in the file before it.
@@ -101,6 +102,7 @@ package final class TableBuilder {
         .init(path: path, offset: written, what: "new table (its entries come out of order)", expected: 0, found: 0))
     }
     if order != 0 { isLastKeyInFilter = false }
+    if shared < StemInterval.sizeBytes { unsafe stems.add(key) }
     // A value that fills blocks by itself gets one of its own: whoever looks for its neighbours must not read it.
     if !data.isEmpty && (data.estimatedSizeBytes >= options.blockSizeBytes || value.count >= options.blockSizeBytes) {
       try finishDataBlock()
@@ -150,6 +152,7 @@ package final class TableBuilder {
     }
     block.removeAll()
     metadata.encode(into: &block)
+    stems.encode(into: &block)
     footer.properties = try writeBlock()
     block.removeAll()
     root.finish(into: &block)

@@ -16,6 +16,9 @@ package final class TableCursor: @unsafe InternalCursor {
   private let table: Table
   private let cacheUse: CacheUse
   private let abridged: AbridgedReading?
+  /// Outside of these, values may be missing (BareBlock.swift); nil: nowhere.
+  private let bounds: CursorBounds?
+  @exclusivity(unchecked) private var isBare = false
   /// For those who read whole tables, and for those who have begun to read a part of one from the disk.
   private var ahead: ReadAhead?
   /// Data blocks in a row that the cursor went on to and that had to be read.
@@ -50,9 +53,10 @@ package final class TableCursor: @unsafe InternalCursor {
 
   package init(
     _ table: Table, minimumVersion: Version = .zero, maximumVersion: Version = Version(UInt64.max),
-    cacheUse: CacheUse = .fill, abridged: AbridgedReading? = nil
+    cacheUse: CacheUse = .fill, abridged: AbridgedReading? = nil, bounds: CursorBounds? = nil
   ) {
     self.table = table
+    self.bounds = bounds
     self.cacheUse = cacheUse
     self.abridged = abridged
     ahead = cacheUse == .bypass ? ReadAhead() : nil
@@ -91,8 +95,8 @@ package final class TableCursor: @unsafe InternalCursor {
   }
 
   package func seek(_ key: UnsafeRawBufferPointer, _ version: Version) throws(StorageError) {
-    // Searches of one index for keys side by side mostly end in the block at hand.
-    if unsafe isValid && dataPin.block != nil && compareKeys(key, dataBound) < 0,
+    // Searches of one index for keys side by side mostly end in the block at hand. A bare one may be in the range by now.
+    if unsafe isValid && !isBare && dataPin.block != nil && compareKeys(key, dataBound) < 0,
       case let before = unsafe data.restartsBefore(key, version.rawValue), before > 0
     {
       return unsafe try seekInBlock(key, version.rawValue, restartsBefore: before)
@@ -407,14 +411,27 @@ package final class TableCursor: @unsafe InternalCursor {
     unsafe following = unsafe block + (CachedBlock.headerSizeBytes + BlockView.fixedSizeBytes + 12 * data.restartCount)
   }
 
-  /// The data block: from the cache, from what was read ahead, or read by itself.
+  /// The data block, or its bare form where that will do.
   private func pinData(_ handle: BlockHandle, isNext: Bool) throws(StorageError) -> BlockPin {
+    unsafe isBare = false
+    if cacheUse != .bypass, let cached = table.pinnedFromCache(handle) {
+      unsafe readInARow = 0
+      return cached
+    }
+    guard cacheUse != .bypass, let bounds else { return try readData(handle, isNext: isNext) }
+    if let bare = table.pinnedBare(handle, outside: bounds) {
+      unsafe isBare = true
+      return bare
+    }
+    let read = try readData(handle, isNext: isNext)
+    table.keepBare(read, handle)
+    return read
+  }
+
+  /// From what was read ahead, or by itself.
+  private func readData(_ handle: BlockHandle, isNext: Bool) throws(StorageError) -> BlockPin {
     let fillsCache = cacheUse == .fill
     if cacheUse != .bypass {
-      if let cached = table.pinnedFromCache(handle) {
-        unsafe readInARow = 0
-        return cached
-      }
       unsafe readInARow = isNext ? readInARow + 1 : 0
       guard unsafe readInARow > Self.blocksBeforeReadingAhead else {
         return try table.pinned(handle, .data, fillsCache: fillsCache)

@@ -20,6 +20,8 @@ package final class TableRun: @unchecked Sendable {
   package let minimumVersion: Version
   package let hasRangeDeletions: Bool
   package let sizeBytes: UInt64
+  /// Those of its tables, one after the other.
+  let stems: [StemInterval]
 
   package init(_ tables: [Table]) {
     for (a, b) in zip(tables, tables.dropFirst()) {
@@ -54,6 +56,7 @@ package final class TableRun: @unchecked Sendable {
     maximumVersion = tables.map(\.metadata.maximumVersion).max() ?? .zero
     minimumVersion = tables.map(\.metadata.minimumVersion).min() ?? .zero
     hasRangeDeletions = tables.contains { !$0.rangeDeletions.isEmpty }
+    stems = tables.flatMap(\.stems)
     sizeBytes = tables.reduce(0) { $0 + $1.metadata.sizeBytes }
   }
 
@@ -83,6 +86,15 @@ package final class TableRun: @unchecked Sendable {
 
   @inline(__always)
   func reference(_ position: Int) -> Unmanaged<Table> { unsafe references[position] }
+
+  /// Adds those of the tables that reach into `range`.
+  func addRangeDeletions(in range: KeyRange, to found: inout [RangeDeletions]) {
+    for position in unsafe range.lower.withUnsafeBytes({ unsafe firstIndex(reaching: $0) })..<count {
+      let isBehind = unsafe range.upper?.withUnsafeBytes { unsafe compareKeys(lowers[position], $0) >= 0 }
+      if isBehind == true { return }
+      unsafe references[position].withUncounted { if $0.hasRangeDeletions { found.append($0.rangeDeletions) } }
+    }
+  }
 
   /// See `ReadState.hasRangeDeletions`.
   func hasRangeDeletions(
