@@ -453,14 +453,14 @@ package final class Transaction: LockOwner, @unchecked Sendable {
   }
 
   /// The newest committed value of a key that the transaction itself says nothing about.
-  func getNewest(_ key: UnsafeRawBufferPointer, abridged: Bool = false) throws(TransactionError)
+  func getNewest(_ key: UnsafeRawBufferPointer, abridged: Bool) throws(TransactionError)
     -> UnsafeRawBufferPointer?
   {
     isolation == .serializable
       ? unsafe try getFromSnapshot(key, abridged: abridged) : unsafe try getCommitted(key, abridged: abridged)
   }
 
-  private func getCommitted(_ key: UnsafeRawBufferPointer, abridged: Bool = false) throws(TransactionError)
+  private func getCommitted(_ key: UnsafeRawBufferPointer, abridged: Bool) throws(TransactionError)
     -> UnsafeRawBufferPointer?
   {
     if let hold = unsafe hold, hold.version == newestReadable {
@@ -491,11 +491,11 @@ package final class Transaction: LockOwner, @unchecked Sendable {
     return unsafe try get(key).map { unsafe Array($0) }
   }
 
-  /// The value that `existsNow` tells of.
+  /// The value that `existsNow` tells of; a long one may be abridged.
   func getNow(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
     try checkActive()
     switch unsafe try own(key) {
-    case .nothing: return unsafe try getCommitted(key)
+    case .nothing: return unsafe try getCommitted(key, abridged: true)
     case .deleted: return nil
     case .value(let value): return unsafe value
     }

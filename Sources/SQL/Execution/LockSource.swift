@@ -56,7 +56,7 @@ final class LockSource: EvaluatingSource {
           // For key share: the row's key is locked and the same; what is shown is the snapshot's row. A row that is gone
           // could not be shown.
           let isThere = try sqlErrors { () throws(TransactionError) in
-            unsafe try transaction.getLatest(key.bytes.buffer) != nil
+            unsafe try transaction.getLatest(key.bytes.buffer, abridged: true) != nil
           }
           guard !isThere else { continue }
           try sqlErrors { () throws(TransactionError) in try transaction.needNewerSnapshot(for: key.array) }

@@ -55,7 +55,7 @@ class TableSource: EvaluatingSource {
     asOf = try plan.scan.asOf.map { (e) throws(SQLError) in try CompiledExpression(e) }
     // Some rows, or some columns, may be of no use.
     let maySpare =
-      round != nil
+      plan.filter != nil
       || plan.scan.table.columns.contains {
         $0.type.storage == .variable && !plan.needed.contains(plan.scan.base + $0.place)
       }

@@ -34,6 +34,7 @@ extension Transaction {
   }
 
   /// The newest value of `key`, at every isolation level, once nobody is about to `remove` it. Leaves no lock, and counts as no read.
+  /// A long row may be abridged.
   package func occupant(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> UnsafeRawBufferPointer? {
     let seen = newestReadable
     guard let value = unsafe try getNow(key) else { return nil }
@@ -57,7 +58,7 @@ extension Transaction {
   package func reserve(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
     let (entry, snapshot) = unsafe try prepareLock(key)
     guard unsafe try lockUnlessTaken(entry, key, snapshot, allowsNewer: false) else { return false }
-    return unsafe try getLatest(key) == nil
+    return unsafe try getLatest(key, abridged: true) == nil
   }
 
   /// `reserve` for a key in which the statement has found no `occupant`.
@@ -77,7 +78,7 @@ extension Transaction {
         unsafe try meet(concurrentUpdate(KeyRange(key: Array(key)), newer), at: key)
       }
     }
-    return unsafe try get(key) != nil
+    return unsafe try get(key, abridged: true) != nil
   }
 
   /// False, and no lock, where others hold a key that exists.
@@ -95,7 +96,7 @@ extension Transaction {
     _ entry: Int, _ key: UnsafeRawBufferPointer, _ snapshot: Version, allowsNewer: Bool
   ) throws(TransactionError) -> Bool {
     // The second look is the one that counts as a read.
-    if unsafe try occupant(key) != nil, unsafe try getLatest(key) != nil { return false }
+    if unsafe try occupant(key) != nil, unsafe try getLatest(key, abridged: true) != nil { return false }
     _ = try lock(entry, LockStrength.update.rawValue, .wait, snapshot, allowsNewer: allowsNewer)
     return true
   }

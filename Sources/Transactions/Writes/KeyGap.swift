@@ -51,12 +51,12 @@ struct KeyGap {
 extension Transaction {
   /// Whether `key`, whose lock this transaction has and of which it says nothing itself, is committed.
   func isThere(_ key: UnsafeRawBufferPointer) throws(TransactionError) -> Bool {
-    guard let hold = unsafe hold else { return unsafe try getNewest(key) != nil }
+    guard let hold = unsafe hold else { return unsafe try getNewest(key, abridged: true) != nil }
     if unsafe gap.covers(key, in: hold.version), unsafe try isAnswered(key, by: hold.version) {
       if isolation == .serializable { unsafe noteRead(key, isThere: false) }
       return false
     }
-    let isThere = unsafe try getNewest(key) != nil
+    let isThere = unsafe try getNewest(key, abridged: true) != nil
     if gap.note(isThere: isThere) { unsafe try findGap(from: key, at: hold.version) }
     return isThere
   }
@@ -80,7 +80,8 @@ extension Transaction {
   @inline(never)
   private func findGap(from key: UnsafeRawBufferPointer, at snapshot: Version) throws(TransactionError) {
     do throws(StorageError) {
-      let cursor = try manager.engine.makeCursor(KeyRange(lower: unsafe Array(key), upper: nil), at: snapshot)
+      let cursor = try manager.engine.makeCursor(
+        KeyRange(lower: unsafe Array(key), upper: nil), at: snapshot, abridged: AbridgedReading())
       let next = try cursor.next() ? unsafe Array(cursor.key) : nil
       unsafe gap.begin(key, next, in: snapshot)
     } catch {

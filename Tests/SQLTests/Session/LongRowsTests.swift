@@ -64,7 +64,9 @@ import Values
     ("SELECT title FROM t ORDER BY n LIMIT 100", false),
     ("SELECT title FROM t WHERE id = ANY (ARRAY(SELECT id FROM t))", false),
     ("INSERT INTO c SELECT id FROM t", false), ("UPDATE t SET n = 0 WHERE title = '7'", false),
-    ("DELETE FROM t", false),
+    ("DELETE FROM t", false), ("INSERT INTO t (id) SELECT id FROM t ON CONFLICT DO NOTHING", false),
+    ("SET default_transaction_isolation = serializable; INSERT INTO t SELECT id FROM t ON CONFLICT DO NOTHING", false),
+    ("DO 'BEGIN FOR i IN 1..300 LOOP UPDATE t SET n = 0 WHERE id = i AND n = 9; END LOOP; END'", false),
     ("SELECT * FROM t WHERE title IN (SELECT g::text FROM generate_series(1, 3) g)", false),
     ("SELECT max(body) FROM t", true), ("SELECT id FROM t WHERE body LIKE '%7'", true),
   ])
