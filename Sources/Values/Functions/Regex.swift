@@ -91,7 +91,7 @@ final class Regex: Sendable {
   /// When the pattern begins with a literal scalar, where a match can begin.
   let firstScalar: UInt32?
   /// Whether a match can begin only where the text does.
-  private let isAnchored: Bool
+  let isAnchored: Bool
   /// Lookaround and references ask for more than a set of places can remember.
   private let isRegular: Bool
   private let madeAutomaton = AtomicLazyReference<RegexAutomaton>()
@@ -332,7 +332,7 @@ final class Regex: Sendable {
     if let automaton = automaton(for: text.count), let outcome = try search(automaton, text, from: 0, &meter) {
       return outcome.isFound
     }
-    return try simulate(text, from: 0, anchored: false, anyEnd: true, &meter) != nil
+    return try simulate(text, from: 0, anyEnd: true, &meter) != nil
   }
 
   /// The first match that begins at `from` or behind it.
@@ -380,7 +380,7 @@ final class Regex: Sendable {
         start = text.scalar(at: start).next
       }
     }
-    return try simulate(text, from: start, anchored: false, anyEnd: false, &meter)
+    return try simulate(text, from: start, anyEnd: false, &meter)
   }
 
   /// Tells the places of `range` up to which the expression matches from its start, in order; read backwards, those from

@@ -29,7 +29,7 @@ extension Regex {
 
   /// The leftmost match, longest or shortest as preferred; with `anyEnd` the first that is noticed.
   func simulate(
-    _ text: Bytes, from: Int, anchored: Bool, anyEnd: Bool, _ meter: inout StopMeter
+    _ text: Bytes, from: Int, anyEnd: Bool, _ meter: inout StopMeter
   ) throws(SQLError) -> Range<Int>? {
     var current = StateList(program.count)
     var next = StateList(program.count)
@@ -37,11 +37,10 @@ extension Regex {
     var best: Range<Int>? = nil
     var at = from
     while true {
-      if best == nil, !anchored || at == from {
+      if best == nil, !isAnchored || at == from {
         if let firstScalar, current.isEmpty {
           // Nothing alive: skip to where a match can begin.
           while at < text.count, case let (scalar, following) = text.scalar(at: at), scalar != firstScalar {
-            if anchored { return nil }
             at = following
           }
         }
@@ -108,10 +107,10 @@ extension Regex {
   /// The first match of an expression with references.
   func backtrack(_ text: Bytes, from: Int, _ meter: inout StopMeter) throws(SQLError) -> Match? {
     var start = from
+    var search = Backtracker(self, text)
     while true {
-      var search = Backtracker(self, text, start: start)
-      if let bounds = try search.run(&meter) { return Match(range: bounds[0]..<bounds[1], bounds: bounds) }
-      guard start < text.count else { return nil }
+      if let bounds = try search.run(from: start, &meter) { return Match(range: bounds[0]..<bounds[1], bounds: bounds) }
+      guard start < text.count, !isAnchored else { return nil }
       start = text.scalar(at: start).next
     }
   }
@@ -122,7 +121,11 @@ extension Regex {
     private var position: [Int32]
     /// States that `add` has still to look at: here, so that it takes no memory of its own.
     var pending: [Int] = []
-    init(_ size: Int) { position = [Int32](repeating: -1, count: size) }
+    init(_ size: Int) {
+      position = [Int32](repeating: -1, count: size)
+      entries.reserveCapacity(min(size, 32))
+      pending.reserveCapacity(8)
+    }
     var isEmpty: Bool { entries.isEmpty }
     var count: Int { entries.count }
     func contains(_ state: Int) -> Bool { position[state] >= 0 }
@@ -149,15 +152,13 @@ extension Regex {
   private struct Backtracker {
     let regex: Regex
     let text: Bytes
-    let start: Int
-    var bounds: [Int]
-    var steps = 0
-    var best: [Int]? = nil
+    /// A run leaves both as it has found them.
+    private var bounds: [Int]
+    private var stack: [Task] = []
 
-    init(_ regex: Regex, _ text: Bytes, start: Int) {
+    init(_ regex: Regex, _ text: Bytes) {
       self.regex = regex
       self.text = text
-      self.start = start
       bounds = [Int](repeating: -1, count: 2 * (regex.groupCount + 1) + regex.markCount)
     }
 
@@ -166,8 +167,9 @@ extension Regex {
       case restore(Int, Int)
     }
 
-    mutating func run(_ meter: inout StopMeter) throws(SQLError) -> [Int]? {
-      var stack: [Task] = [.visit(0, start)]
+    mutating func run(from start: Int, _ meter: inout StopMeter) throws(SQLError) -> [Int]? {
+      var (steps, best) = (0, nil as [Int]?)
+      stack.append(.visit(0, start))
       while let task = stack.popLast() {
         switch task {
         case .restore(let slot, let value): bounds[slot] = value

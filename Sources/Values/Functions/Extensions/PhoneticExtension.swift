@@ -40,10 +40,13 @@ extension Extension {
 
     /// - Parameter limit: of more it is only said that they are more; if it is not negative.
     func count(from source: Bytes, to target: Bytes, upTo limit: Int = -1) throws(SQLError) -> Int {
-      let (source, target) = (Array(source.string.unicodeScalars), Array(target.string.unicodeScalars))
+      let (source, target) = (Self.characters(source), Self.characters(target))
       guard source.count <= 255, target.count <= 255 else {
         throw SQLError(.invalidParameterValue, "levenshtein argument exceeds maximum length of 255 characters")
       }
+      let isBounded = limit >= 0 && !source.isEmpty && !target.isEmpty
+      // Unless a change gains something, what has cost too much so far does so in the end.
+      let mayGiveUp = isBounded && min(insertion, deletion, substitution) >= 0 && limit < Int32.max
       // What it takes to make the first characters of the target of those of the source that were looked at.
       var costs = (0...target.count).map { $0 * insertion }
       for character in source {
@@ -54,12 +57,24 @@ extension Extension {
           diagonal = costs[place + 1]
           costs[place + 1] = min(replaced, diagonal + deletion, costs[place] + insertion)
         }
+        if mayGiveUp, costs.allSatisfy({ $0 > limit }) { return limit + 1 }
       }
       let total = costs[target.count]
-      let isBounded = limit >= 0 && !source.isEmpty && !target.isEmpty
       let result = isBounded ? min(total, limit + 1) : total
       guard let fitting = Int32(exactly: result) else { throw SQLError(.numericOutOfRange, "integer out of range") }
       return Int(fitting)
+    }
+
+    /// One more at most than are allowed.
+    private static func characters(_ text: Bytes) -> [UInt32] {
+      var (characters, at) = ([UInt32](), 0)
+      characters.reserveCapacity(min(text.count, 256))
+      while at < text.count, characters.count < 256 {
+        let (value, next) = text.scalar(at: at)
+        characters.append(value)
+        at = next
+      }
+      return characters
     }
   }
 
@@ -122,39 +137,42 @@ private enum Soundex {
 /// Metaphone: consonants as they sound in English; vowels only at the beginning. `0` is th, `X` is sh.
 private struct Metaphone {
   /// In upper case.
-  private let word: [Character]
+  private let word: [Unicode.Scalar]
   private let limit: Int
   private var place = 0
   private var sounds = ""
 
   init(_ text: Bytes, limit: Int) {
-    word = text.map { Character(UnicodeScalar(TextScan.isLetter($0) ? $0 & ~0x20 : 0x2d)) }
+    word = text.map { Unicode.Scalar(TextScan.isLetter($0) ? $0 & ~0x20 : 0x2d) }
     self.limit = limit
   }
 
   /// The letter so many places further on; a dash where there is none.
-  private func letter(_ offset: Int = 0) -> Character {
+  private func letter(_ offset: Int = 0) -> Unicode.Scalar {
     word.indices.contains(place + offset) ? word[place + offset] : "-"
   }
-  private func isVowel(_ offset: Int) -> Bool { "AEIOU".contains(letter(offset)) }
+  private func isAmong(_ letters: String, _ offset: Int) -> Bool {
+    letters.utf8.contains(UInt8(truncatingIfNeeded: letter(offset).value))
+  }
+  private func isVowel(_ offset: Int) -> Bool { isAmong("AEIOU", offset) }
   /// Whether a letter makes C and G before it soft.
-  private func isSoft(_ offset: Int) -> Bool { "EIY".contains(letter(offset)) }
+  private func isSoft(_ offset: Int) -> Bool { isAmong("EIY", offset) }
 
   mutating func code() -> String {
     while place < word.count, letter() == "-" { place += 1 }
     begin()
-    while place < word.count, sounds.count < limit {
+    while place < word.count, sounds.utf8.count < limit {
       // Of two equal letters the second is silent.
       if letter() != "-", letter() != letter(-1) || letter() == "C" { place += speak() }
       place += 1
     }
-    return String(sounds.prefix(limit))
+    return sounds.utf8.count > limit ? String(sounds.prefix(limit)) : sounds
   }
 
   /// The first letters, which sound in a way of their own.
   private mutating func begin() {
-    func take(_ sound: Character, _ count: Int) {
-      sounds.append(sound)
+    func take(_ sound: Unicode.Scalar, _ count: Int) {
+      sounds.unicodeScalars.append(sound)
       place += count
     }
     switch (letter(), letter(1)) {
@@ -177,22 +195,22 @@ private struct Metaphone {
       guard letter(1) == "G", isSoft(2) else { return add("T") }
       return add("J", 1)
     case "G": return speakG()
-    case "H": if isVowel(1), !"CGPST".contains(letter(-1)) { sounds += "H" }
+    case "H": if isVowel(1), !isAmong("CGPST", -1) { sounds += "H" }
     case "K": if letter(-1) != "C" { sounds += "K" }
     case "P": sounds += letter(1) == "H" ? "F" : "P"
     case "Q": sounds += "K"
     case "S":
-      if letter(1) == "I", "OA".contains(letter(2)) { return add("X") }
+      if letter(1) == "I", isAmong("OA", 2) { return add("X") }
       if letter(1) == "H" { return add("X", 1) }
       return letter(1) == "C" && letter(2) == "H" && letter(3) == "W" ? add("X", 2) : add("S")
     case "T":
-      if letter(1) == "I", "OA".contains(letter(2)) { return add("X") }
+      if letter(1) == "I", isAmong("OA", 2) { return add("X") }
       return letter(1) == "H" ? add("0", 1) : add("T")
     case "V": sounds += "F"
-    case "W", "Y": if isVowel(1) { sounds.append(letter()) }
+    case "W", "Y": if isVowel(1) { sounds.unicodeScalars.append(letter()) }
     case "X": sounds += "KS"
     case "Z": sounds += "S"
-    case let other where "FJLMNR".contains(other): sounds.append(other)
+    case let other where isAmong("FJLMNR", 0): sounds.unicodeScalars.append(other)
     default: break
     }
     return 0
@@ -214,7 +232,7 @@ private struct Metaphone {
     switch letter(1) {
     case "H":
       // Silent in "night" and "though"; not in "laugh".
-      return "BDH".contains(letter(-3)) || letter(-4) == "H" ? 0 : add("F", 1)
+      return isAmong("BDH", -3) || letter(-4) == "H" ? 0 : add("F", 1)
     case "N":
       let isSilent = letter(2) == "-" || letter(2) == "E" && letter(3) == "D"
       return isSilent ? 0 : add("K")
