@@ -75,6 +75,26 @@ import Testing
     try again.close()
   }
 
+  /// GiST indexes of a range and a plain column, from when they had the ranges in their order.
+  @Test func readsIndexesWithRangesInTheirOrder() async throws {
+    let directory = try await unpack("ranges-in-order.tgz")
+    let questions = ["room = 1 AND during @> 500", "room = 1 AND during <@ '[4,9)'", "during = '[5,6)'"].map {
+      "SELECT string_agg(id::text, ' ' ORDER BY id) AS ids FROM t WHERE \($0)"
+    }
+    let statements = [
+      "INSERT INTO t SELECT i, i % 50, int4range(i, i + 2) FROM generate_series(4, 2999) i; ANALYZE", "REINDEX TABLE t",
+      "UPDATE t SET during = during + '[900,901)' WHERE id = 1",
+    ]
+    for (step, statement) in statements.enumerated() {
+      let database = try Database.open(at: directory.path)
+      try database.execute(statement)
+      #expect(try answers(database, questions) == "ids\n1\nids\n2\nids\n3\n")
+      let plan = try answers(database, ["EXPLAIN " + questions[0]])
+      #expect(plan.split(separator: "\n").contains { $0.contains("Index Cond") && $0.contains("@>") } == (step > 0))
+      try database.close()
+    }
+  }
+
   /// Catalog records up to version 4, which lack the collations that columns were declared with: an enum, a range type, a
   /// domain, partitions, a child table, a trigger, an unlogged table with options.
   @Test func readsTheCatalogThatLacksCollations() async throws {

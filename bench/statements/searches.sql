@@ -84,3 +84,40 @@ FROM generate_series(1, 200) i;
 
 -- 21 bookings back to back
 SELECT count(*) FROM booked a JOIN booked b ON b.room = a.room AND b.during -|- a.during WHERE a.id <= 500;
+
+-- 22 a tenant's ranges that hold a number
+SELECT sum((SELECT count(*) FROM tenanted WHERE tenant = 1 AND during @> i * 400))
+FROM generate_series(1, 200) i;
+
+-- 23 bookings within a time
+SELECT sum((SELECT count(*) FROM booked WHERE room = 3 AND during <@ int4range(i * 90, i * 90 + 50)))
+FROM generate_series(1, 200) i;
+
+-- 24 ranges of a user's type
+SELECT sum((SELECT count(*) FROM tenanted WHERE depth @> i * 400.1::float8))
+FROM generate_series(1, 200) i;
+
+-- 25 what is above a tenant's path
+SELECT sum((SELECT count(*) FROM tenanted WHERE tenant = 1 AND path @> ('top.b' || i % 100 || '.c' || i || '.d')::ltree))
+FROM generate_series(1, 200) i;
+
+-- 26 a tenant's network of an address
+SELECT sum((SELECT count(*) FROM tenanted WHERE tenant = 1 AND network >>= '10.0.0.0'::inet + i * 1000))
+FROM generate_series(1, 200) i;
+
+-- 27 a tenant's nearest points
+SELECT sum(id) FROM generate_series(1, 200) i,
+  LATERAL (SELECT id FROM tenanted WHERE tenant = 1 ORDER BY place <-> point(i + 0.123, 0.4567 - i) LIMIT 10) near;
+
+-- 28 what is below any of some paths
+SELECT sum((SELECT count(*) FROM sought WHERE path <@ ARRAY['top.b' || i, 'top.b7.c' || i]::ltree[]))
+FROM generate_series(1, 20) i;
+
+-- 29 what is in some folders
+SELECT count(*) FROM (SELECT 'top/' || i AS folder FROM generate_series(1, 50) i) f JOIN tenanted t ON t.folder LIKE f.folder || '/%';
+
+-- 30 short scans beside values of 6 MB
+DO $$ BEGIN FOR i IN 1..300 LOOP PERFORM * FROM upload_note ORDER BY id DESC; END LOOP; END $$;
+
+-- 31 keys of such values that are there already
+DO $$ BEGIN FOR i IN 1..300 LOOP INSERT INTO upload VALUES (1 + i % 6) ON CONFLICT DO NOTHING; END LOOP; END $$;

@@ -154,13 +154,18 @@ extension IndexDescriptor {
   /// Added to the method's number where the index has entries that earlier builds would take for those of a B-tree, or write
   /// otherwise: they refuse a method that they do not know.
   private static let laterEntries = 64
+  /// In the place of classes of items, which earlier builds refuse likewise: a key that `isSpan`, and `spans` of users' ranges.
+  private static let (spanKey, definedSpans) = (64, 65)
   private var hasLaterEntries: Bool {
     keys.contains { $0.items == .shapes || $0.items == .values || $0.items == .spans && ItemClass.hasDecimals($0.type) }
   }
 
   fileprivate func writeMethod(_ w: inout CatalogWriter) {
     w.put(Int(method.rawValue) + (hasLaterEntries ? Self.laterEntries : 0))
-    w.put(keys) { $0.put(Int($1.items?.rawValue ?? 0)) }
+    w.put(keys) { w, key in
+      let isDefined = key.items == .spans && key.type.id.isOfDefinedRanges
+      w.put(key.isSpan ? Self.spanKey : isDefined ? Self.definedSpans : Int(key.items?.rawValue ?? 0))
+    }
     if method == .gist { w.put(exclusion) { $0.put($1) } }
   }
 
@@ -173,7 +178,9 @@ extension IndexDescriptor {
     let classes = try r.list { r throws(SQLError) in try r.int() }
     guard classes.count == keys.count else { throw CatalogReader.damaged("the operator classes of index \(name)") }
     for (place, number) in classes.enumerated() where number != 0 {
-      guard let items = UInt8(exactly: number).flatMap(ItemClass.init) else {
+      keys[place].isSpan = number == Self.spanKey && place == keys.count - 1
+      if keys[place].isSpan { continue }
+      guard let items = number == Self.definedSpans ? .spans : UInt8(exactly: number).flatMap(ItemClass.init) else {
         throw CatalogReader.damaged("unknown operator class \(number) of index \(name)")
       }
       keys[place].items = items

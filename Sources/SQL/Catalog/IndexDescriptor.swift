@@ -113,6 +113,22 @@ package struct IndexDescriptor: Hashable, Sendable {
   package var refusesDuplicates: Bool { isUnique && !deferrable }
 
   /// Whether it has an entry for each part of a row's values, rather than one a row: most GIN indexes, and of the others those
-  /// over words, pieces of text, shapes or one range.
+  /// over words, pieces of text, shapes or ranges.
   package var hasItems: Bool { keys.contains { $0.items != nil } }
+
+  /// Whether its last key `isSpan`.
+  var endsWithSpan: Bool { keys.last?.isSpan == true }
+
+  /// Has a GiST or SP-GiST index find its ranges. One behind plain columns is sought among the entries of their values;
+  /// else each column has entries of its own.
+  mutating func arrangeRanges() {
+    guard method == .gist || method == .spgist, exclusion.isEmpty, let last = keys.indices.last else { return }
+    let ranges = keys.indices.filter { ItemClass.hasSpans(keys[$0].type) }
+    let isSpan = last > 0 && ranges == [last] && !hasItems && TypeTable.isRange(keys[last].type.id)
+    keys[last].isSpan = isSpan
+    guard !isSpan, hasItems || !ranges.isEmpty else { return }
+    for (place, key) in keys.enumerated() {
+      keys[place].items = ranges.contains(place) ? .spans : key.items ?? ItemClass.whole(key.type)
+    }
+  }
 }

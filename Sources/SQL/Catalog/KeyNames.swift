@@ -126,7 +126,7 @@ package struct KeyNames: Sendable {
       let text =
         if reader?.maySee(columns, of: table) == false {
           Self.hidden
-        } else if index?.keys.contains(where: { [.spans, .shapes, .values].contains($0.items) }) == true {
+        } else if index?.keys.contains(where: { $0.isSpan || [.spans, .shapes, .values].contains($0.items) }) == true {
           "entries"
         } else {
           hasItems ? KeyNames.items(range) : Columns(table, isRows ? nil : index).describe(range, isOne)

@@ -36,6 +36,7 @@ extension IndexDescriptor {
   var withTodaysKeys: IndexDescriptor {
     var copy = self
     for place in keys.indices { copy.keys[place].isOutdated = false }
+    copy.arrangeRanges()
     return copy
   }
 }

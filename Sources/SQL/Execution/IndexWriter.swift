@@ -12,6 +12,8 @@ final class IndexWriter {
   let hasItems: Bool
   let columns: [KeyColumn]
   private let places: [Int]
+  /// Of the key that `isSpan`, or -1.
+  private let spanPlace: Int
   /// The places of all columns that its entries depend on.
   let sources: [Int]
   private let expressions: [CompiledExpression?]
@@ -26,6 +28,7 @@ final class IndexWriter {
     prefix = KeySpace.prefix(descriptor.storage)
     hasItems = descriptor.hasItems
     columns = descriptor.keys.map(\.keyColumn)
+    spanPlace = descriptor.keys.firstIndex(where: \.isSpan) ?? -1
     var places: [Int] = []
     var sources = Set(descriptor.keys.compactMap(\.column).map { $0 - 1 })
     var expressions: [CompiledExpression?] = []
@@ -82,7 +85,11 @@ final class IndexWriter {
     for index in columns.indices {
       let value = try self.value(index, row, &context)
       if value.isNull { hasNull = true }
-      KeyCodec.append(value, columns[index], to: &key)
+      if index == spanPlace, !value.isNull {
+        try SpanWindow.appendKey(value, to: &key)
+      } else {
+        KeyCodec.append(value, columns[index], to: &key)
+      }
     }
     guard key.count <= 1 << 16 else {
       throw SQLError(

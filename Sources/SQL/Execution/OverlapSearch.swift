@@ -3,55 +3,112 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-/// Finds where an exclusion constraint's index has the ranges that overlap or touch another.
+/// Finds where an index that ends with a range has those that overlap or touch another. A group is the entries whose columns
+/// before the range are equal.
 ///
-/// A group is the entries whose columns before the range are equal. Its ranges do not overlap each other: of those that begin
-/// before the one sought, only the last can reach it. That does not hold of a group with a null.
+/// - Under an exclusion constraint a group's ranges do not overlap each other: of those that begin before the one sought, only the
+///   last can reach it. That does not hold of a group with a null.
+/// - Other indexes have the ranges' spans, and an interval for each of their levels.
 final class OverlapSearch {
   private let sought: CompiledExpression
   private let groupColumns: ArraySlice<KeyColumn>
   private let rangeColumn: KeyColumn
   /// Whether the path's equalities name whole groups.
   private let areGroupsGiven: Bool
+  private let hasSpans: Bool
+  private let meetsEmpty: Bool
   private let arena = Arena(initialBytes: 64)
   /// To the next group, and back to the last range that begins before the one sought.
   private var forward = ScanCursor()
   private var backward = ScanCursor()
 
   init?(_ path: AccessPath) throws(SQLError) {
-    guard let overlapped = path.overlapped, let place = path.index?.disjointPlace else { return nil }
+    guard let overlapped = path.overlapped, let place = path.index?.overlapPlace else { return nil }
     sought = try CompiledExpression(overlapped)
     (groupColumns, rangeColumn) = (path.keyColumns[..<place], path.keyColumns[place])
     areGroupsGiven = path.equal.count == place
+    (hasSpans, meetsEmpty) = (path.index?.endsWithSpan == true, path.meetsEmpty)
   }
 
-  /// An interval for each group, in order.
+  /// The intervals of each group, in order.
   ///
   /// - Parameter prefixes: what the path's equalities name.
   func ranges(
     _ prefixes: [[UInt8]], _ frame: Frame, _ context: inout EvaluationContext, _ transaction: Transaction
   ) throws(SQLError) -> [KeyRange] {
     guard !prefixes.isEmpty, case let value = try sought.value(frame, &context), !value.isNull else { return [] }
-    var start = ByteBuffer(capacity: 32)
-    var end = ByteBuffer(capacity: 32)
-    guard try RangeKeys.interval(value, isRange: sought.type.id == rangeColumn.type.id, rangeColumn, &start, &end)
-    else { return [] }
-    let (lower, upper) = (start.array, end.array)
+    guard let target = try target(of: value) else { return [] }
     var ranges: [KeyRange] = []
+    var counted = 0
     for prefix in prefixes {
       var rest = KeyRange(lower: prefix, upper: prefix + [KeyCodec.afterAll])
       while let key = areGroupsGiven ? prefix : try firstKey(of: rest, transaction) {
         try context.stop.check()
         let (group, hasNull) = try group(of: key)
-        let before = KeyRange(lower: group, upper: group + lower)
-        let first = hasNull ? group : try firstKey(of: before, reverse: true, transaction)
-        ranges.append(KeyRange(lower: first ?? group + lower, upper: group + upper))
-        if ranges.count & 0xfff == 0 { try StatementMemory.require(0x1000 * 128) }
+        try add(target, in: group, hasNull: hasNull, to: &ranges, transaction)
+        if ranges.count - counted >= 0x1000 {
+          try StatementMemory.require((ranges.count - counted) * 128)
+          counted = ranges.count
+        }
         if areGroupsGiven { break }
         rest = KeyRange(lower: group + [KeyCodec.afterAll], upper: rest.upper)
       }
     }
     return ranges
+  }
+
+  /// What is sought in each group.
+  private enum Target {
+    /// Every range contains an empty one.
+    case all
+    case disjoint(lower: [UInt8], upper: [UInt8])
+    case spans(SpanWindow)
+  }
+
+  /// Nil where no range will do.
+  private func target(of value: Value) throws(SQLError) -> Target? {
+    let isRange = sought.type.id == rangeColumn.type.id
+    var start = ByteBuffer(capacity: 32)
+    var end = ByteBuffer(capacity: 32)
+    if hasSpans {
+      if let window = try SpanWindow(value, isRange: isRange, rangeColumn) { return .spans(window) }
+    } else if try RangeKeys.interval(value, isRange: isRange, rangeColumn, &start, &end) {
+      return .disjoint(lower: start.array, upper: end.array)
+    }
+    return meetsEmpty ? .all : nil
+  }
+
+  private func add(
+    _ target: Target, in group: [UInt8], hasNull: Bool, to ranges: inout [KeyRange], _ transaction: Transaction
+  ) throws(SQLError) {
+    let present = group + [KeyCodec.present]
+    // In both kinds of index the empty ranges are first.
+    let others = present + [1]
+    if meetsEmpty { ranges.append(KeyRange(lower: present, upper: others)) }
+    switch target {
+    case .all: ranges.append(KeyRange(lower: others, upper: present + [KeyCodec.afterAll]))
+    case .disjoint(let lower, let upper):
+      let first =
+        hasNull ? others : try firstKey(of: KeyRange(lower: others, upper: group + lower), reverse: true, transaction)
+      ranges.append(KeyRange(lower: first ?? group + lower, upper: group + upper))
+    case .spans(let window):
+      var level = SpanWindow.firstBytes.lowerBound
+      while SpanWindow.firstBytes.contains(level) {
+        let interval = window.interval(level)
+        let range = KeyRange(lower: present + interval.first, upper: present + interval.last)
+        // A look at the next entry tells which levels are empty; only who must remember that reads them all.
+        guard !transaction.isMindfulOfReads else {
+          ranges.append(range)
+          level += 1
+          continue
+        }
+        let rest = KeyRange(lower: range.lower, upper: present + [KeyCodec.afterAll])
+        guard let next = try firstKey(of: rest, transaction) else { return }
+        guard next.count > present.count else { throw IndexEntry.damaged() }
+        if let upper = range.upper, next.lexicographicallyPrecedes(upper) { ranges.append(range) }
+        level = max(level + 1, next[present.count])
+      }
+    }
   }
 
   private func group(of key: [UInt8]) throws(SQLError) -> (prefix: [UInt8], hasNull: Bool) {

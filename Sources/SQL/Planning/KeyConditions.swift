@@ -14,8 +14,9 @@ struct KeyCondition {
     case upper(RangeBound)
     /// A range whose ends are both known: LIKE 'prefix%'.
     indirect case prefix(lower: RangeBound, upper: RangeBound?)
-    /// A range that overlaps or touches another, or contains a value.
-    case overlaps(TypedExpression)
+    /// A range that overlaps or touches another, or contains a value. An empty one lies within any other, and `meetsEmpty` where
+    /// that is asked.
+    case overlaps(TypedExpression, meetsEmpty: Bool)
   }
   var kind: Kind
   /// The column or expression that is compared.
@@ -115,6 +116,10 @@ enum KeyConditions {
           case .notEqual: continue
           }
           found.append(KeyCondition(kind: kind, subject: subject, conjunct: index))
+          if op == .equal, TypeTable.isRange(subject.type.id) {
+            found.append(
+              KeyCondition(kind: .overlaps(value, meetsEmpty: true), subject: subject, conjunct: index, isExact: false))
+          }
         }
         continue
       }
@@ -177,12 +182,15 @@ enum KeyConditions {
         for (symbol, subject, value) in [("@>", operands[0], operands[1]), ("<@", operands[1], operands[0])]
         where subject.isRange && isSubject(subject) && isValue(value) {
           let isElement = value.type.id.category != .range
-          guard (isElement ? [symbol] : ["&&", "-|-"]).contains(function.symbol),
+          guard (isElement ? [symbol] : ["&&", "-|-", "@>", "<@"]).contains(function.symbol),
             isElement || value.type.id == subject.type.id
           else {
             continue
           }
-          found.append(KeyCondition(kind: .overlaps(value), subject: subject, conjunct: index, isExact: false))
+          let meetsEmpty = !isElement && ["@>", "<@"].contains(function.symbol)
+          found.append(
+            KeyCondition(
+              kind: .overlaps(value, meetsEmpty: meetsEmpty), subject: subject, conjunct: index, isExact: false))
         }
       case .isNull(let subject, false) where isSubject(subject):
         found.append(KeyCondition(kind: .isNull, subject: subject, conjunct: index))
@@ -201,8 +209,20 @@ enum KeyConditions {
       case .call(let function, let operands):
         guard let test = TextBeginning(function), isSubject(operands[0]),
           case let type = SQLType(function.arguments[0] == .bpchar ? .bpchar : .text),
-          isCompatible(operands[0].type.id, with: type.id), case .bytes(let pattern)? = operands[1].constantValue
+          isCompatible(operands[0].type.id, with: type.id)
         else { break }
+        guard case .bytes(let pattern)? = operands[1].constantValue else {
+          guard type.id == .text, isValue(operands[1]), isBeginning(operands[1], of: test, slots) else { break }
+          let ends = [false, true].map { (isUpper: Bool) in
+            RangeBound(
+              expression: TypedExpression(.call(test.bound(isUpper: isUpper), [operands[1]]), type), inclusive: !isUpper
+            )
+          }
+          found.append(
+            KeyCondition(
+              kind: .prefix(lower: ends[0], upper: ends[1]), subject: operands[0], conjunct: index, isExact: false))
+          break
+        }
         var prefix = test.bytes(pattern)
         // A pattern sees the blanks that fill a char(n), and keys have none: neither bound may end with one.
         while type.id == .bpchar, let last = prefix.last, last <= UInt8(ascii: " ") { prefix.removeLast() }
@@ -217,6 +237,20 @@ enum KeyConditions {
       }
     }
     return found
+  }
+
+  /// Whether a pattern that is not known yet is meant as what texts begin with: `path LIKE parent.path || '/%'`. Others may well
+  /// begin with a wildcard, and have a whole index read; for parameters an execution is planned anew.
+  private static func isBeginning(
+    _ pattern: TypedExpression, of test: TextBeginning, _ slots: (TypedExpression) -> SlotSet
+  ) -> Bool {
+    if case .startsWith = test { return true }
+    guard case .like(foldsCase: false) = test else { return false }
+    var parts = [pattern.withoutRelabel]
+    while case .call(let function, let operands) = parts[0].node, function.symbol == "||", operands.count == 2 {
+      parts.replaceSubrange(0..<1, with: operands.map(\.withoutRelabel))
+    }
+    return parts.count > 1 && parts[parts.count - 1].constantValue != nil && !slots(parts[0]).isEmpty
   }
 
   /// The least or greatest element of an array that is not null.

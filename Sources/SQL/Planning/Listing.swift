@@ -44,6 +44,8 @@ struct IndexList: Sendable {
   /// Of its conditions, for one row.
   var testCost = 0.0
   var seeks = 1.0
+  /// Of networks or paths behind other keys: the one value of each of those.
+  var leading: AccessPath?
 
   var item: ItemCondition? { if case .items(let item) = search { item } else { nil } }
   var isCostly: Bool { testCost > 2 * Planner.Cost.fetch }

@@ -99,8 +99,10 @@ package struct AccessPath: Sendable {
   /// In the place of all bounds; `index` is that of its first list.
   var listing: Listing?
   @Rare package var nearest: NearestOrder?
-  /// What the range of an exclusion constraint must overlap or touch. Columns between the equal ones and it are skipped.
+  /// What the index's last key, a range, must overlap or touch. Columns between the equal ones and it are skipped.
   @Rare package var overlapped: TypedExpression?
+  /// Whether it may also pass where one of the two is empty.
+  package var meetsEmpty = false
   /// The rows' `ctid`, in the place of all other conditions.
   @Rare package var identities: KeyBound?
   package var skips: Skips?

@@ -191,7 +191,7 @@ extension Planner {
     let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }
     return ([nil] + scan.table.secondaryIndexes.map(Optional.some)).contains { index in
-      if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.beginsNested == true { return true }
+      if index?.hasItems == true || (index ?? scan.table.primaryIndex)?.nestedPlace != nil { return true }
       if index?.predicate != nil, impliedParts(of: index, scan, scan.guards + filters) != nil { return true }
       let columns = (index ?? scan.table.primaryIndex)?.keys ?? []
       // A skip scan may begin with the second.

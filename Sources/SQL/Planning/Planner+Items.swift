@@ -10,9 +10,18 @@ extension Planner {
 
   /// A list for each of the conditions that the index serves.
   func itemLists(
-    _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ own: SlotSet
+    _ scan: TableScan, _ index: IndexDescriptor, _ conditions: [TypedExpression], _ keys: [KeyCondition]
   ) -> [IndexList] {
     guard impliedParts(of: index, scan, conditions) != nil else { return [] }
+    let own = scan.slots
+    var leading: AccessPath?
+    if let place = index.nestedPlace, place > 0 {
+      var path = AccessPath(index: index, keyColumns: index.keys.prefix(place).map(\.keyColumn))
+      _ = addBounds(Array(index.keys.prefix(place)), scan, conditions, keys, to: &path)
+      guard path.equalValues.count == place else { return [] }
+      leading = path
+    }
+    let given = leading?.conditions ?? []
     return conditions.compactMap { condition in
       guard let (item, isOrdered, isExact) = itemCondition(condition, scan, index, own) else { return nil }
       let isFixed = slots(item.query).isEmpty && !item.query.hasParameter
@@ -28,11 +37,16 @@ extension Planner {
       let subject = expression(of: index.keys[item.place], scan)
       let computing = subject.map { $0.isSlow ? Cost.slowCall : longCost(scan, slots($0)) } ?? 0
       let testing = item.parts == .values || item.parts.isOfIntervals ? 0 : Cost.itemTest
+      let share =
+        isKnown
+        ? fraction(given + [condition.asFarAsIndexed], of: scan)
+        : Self.itemShare * (given.isEmpty ? 1 : fraction(given, of: scan))
       return IndexList(
-        index: index, search: .items(item), conditions: [condition], isOrdered: isOrdered, isExact: isExact,
-        share: isKnown ? fraction([condition], of: scan) : Self.itemShare, isKnown: isKnown,
+        index: index, search: .items(item), conditions: given + [condition], isOrdered: isOrdered, isExact: isExact,
+        share: share, isKnown: isKnown,
         testCost: computing + testing,
-        seeks: item.symbol == "@>" || !item.query.type.isArray ? 1 : Double(max(elementCount(item.query) ?? 1, 1)))
+        seeks: item.symbol == "@>" || !item.query.type.isArray ? 1 : Double(max(elementCount(item.query) ?? 1, 1)),
+        leading: leading)
     }
   }
 
@@ -60,6 +74,8 @@ extension Planner {
       guard item.parts.serves(item.symbol, item.queryType),
         item.parts != .values || KeyConditions.isCompatible(item.queryType, with: item.column)
       else { continue }
+      // What is below one path is between two bounds, which keep the index's order.
+      if item.queryType == .ltree, item.symbol == "<@", !item.isOfAny { continue }
       let arena = Arena(initialBytes: 64)
       defer { withExtendedLifetime(arena) {} }
       guard let known = item.query.constantValue,
@@ -83,7 +99,7 @@ extension Planner {
     for (subject, symbol, query, isOfAny) in call.itemComparisons
     where slots(query).isDisjoint(with: own) && !query.callsVolatile {
       for (place, key) in index.keys.enumerated() {
-        guard let parts = key.items ?? (place == 0 && index.beginsNested ? .nested : nil),
+        guard let parts = key.items ?? (place == index.nestedPlace ? .nested : nil),
           parts != .trigrams || subject.type.id != .citext,
           isSubject(subject, key, scan) || parts == .trigrams && isSubject(subject.withoutCastOfFolded, key, scan)
         else { continue }
@@ -117,9 +133,9 @@ extension ItemClass {
 }
 
 extension IndexDescriptor {
-  /// Whether its keys begin with networks or paths, in their order.
-  var beginsNested: Bool {
-    keys.first.map { ItemClass.isNested($0.type) && $0.items == nil && !$0.descending } ?? false
+  /// The first of its keys that has networks or paths, in their order.
+  var nestedPlace: Int? {
+    keys.firstIndex { ItemClass.isNested($0.type) && $0.items == nil && !$0.descending }
   }
 }
 
@@ -146,6 +162,16 @@ extension TypedExpression {
     return function.name.hasSuffix("to_tsvector")
   }
 
+  /// The condition, or of a path's pattern what an index knows: the labels that it begins with.
+  fileprivate var asFarAsIndexed: TypedExpression {
+    guard case .call(let function, var operands) = node,
+      let place = operands.firstIndex(where: { $0.type.id == .lquery }),
+      case .bytes(let pattern)? = operands[place].constantValue, let wider = LabelPath.pattern(around: pattern)
+    else { return self }
+    operands[place] = .constant(.bytes(wider), operands[place].type)
+    return TypedExpression(.call(function, operands), type)
+  }
+
   /// The citext that is read as a text: it has the same trigrams.
   fileprivate var withoutCastOfFolded: TypedExpression {
     if case .cast(let inner, .relabel) = node, inner.type.id == .citext, inner.isColumn { inner } else { self }
@@ -156,6 +182,11 @@ extension TypedExpression {
     switch node {
     case .call(let function, let operands) where operands.count == 2:
       guard let symbol = function.symbol else { return [] }
+      // A path beside an array of paths or patterns is asked about each of them.
+      if let path = operands.firstIndex(where: { $0.type.id == .ltree }), operands[1 - path].type.isArray {
+        let own = symbol == "?" ? "~" : path == 0 ? symbol : Self.flippedSymbols[symbol]
+        return own.map { [(operands[path], $0, operands[1 - path], true)] } ?? []
+      }
       let flipped = operands[0].type.id == .lquery ? symbol : Self.flippedSymbols[symbol]
       return [(operands[0], symbol, operands[1], false)]
         + (flipped.map { [(operands[1], $0, operands[0], false)] } ?? [])

@@ -59,7 +59,7 @@ extension Planner {
     guard index.exclusion.isEmpty, let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index, keyColumns: index.keys.map(\.keyColumn))
     let (used, combinations) = addBounds(index.keys, scan, conditions, request.keys, to: &path)
-    guard path.hasBounds else { return nil }
+    guard path.hasBounds, path.overlapped == nil else { return nil }
     let share = fraction(of: path, on: index.keys.prefix(path.equal.count + (path.hasEnds ? 1 : 0)), predicate, scan)
     // The entries of a unique index do not end with their rows' keys.
     let isOrdered = path.equal.count == index.keys.count && !index.refusesDuplicates

@@ -12,7 +12,7 @@ extension Planner {
   func boundedKeys(_ table: TableDescriptor, _ index: IndexDescriptor?) -> [IndexKey] {
     let primary = table.searchablePrimary?.keys ?? []
     guard let index else { return primary }
-    guard !index.refusesDuplicates, index.exclusion.isEmpty else { return index.keys }
+    guard !index.refusesDuplicates, index.exclusion.isEmpty, !index.endsWithSpan else { return index.keys }
     return index.keys + primary.prefix { !index.has($0) }
   }
 
@@ -87,7 +87,7 @@ private struct OrderedKeys {
     if path.index != nil { for key in primary?.keys ?? [] where !index.has(key) { keys.append(key) } }
     var isUnique = index.refusesDuplicates
     for (place, key) in keys.enumerated() {
-      guard let expression = planner.expression(of: key, scan) else { return }
+      guard !key.isSpan, let expression = planner.expression(of: key, scan) else { return }
       let isBounded = place == path.equal.count && path.hasEnds && path.overlapped == nil
       let isNeverNull = isBounded || key.column.map { scan.table.column($0).notNull } ?? false
       switch place < path.equal.count ? path.equal[place] : nil {

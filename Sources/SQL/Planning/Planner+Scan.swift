@@ -38,11 +38,13 @@ extension Planner {
     }
     var items: [[IndexList]] = []
     for place in scan.table.indexes.indices
-    where scan.table.indexes[place].hasItems || scan.table.indexes[place].beginsNested {
+    where scan.table.indexes[place].hasItems || scan.table.indexes[place].nestedPlace != nil {
       let index = scan.table.indexes[place]
-      if case let lists = itemLists(scan, index, conditions, own), !lists.isEmpty {
-        items.append(lists)
-      } else if limit != nil, let key = wanted.first, !paths.contains(where: { mayHaveFew($0.path, own) }),
+      let lists = itemLists(scan, index, conditions, keys)
+      if !lists.isEmpty { items.append(lists) }
+      // How many rows have a plain value is known well enough to choose.
+      if limit != nil, let key = wanted.first, lists.allSatisfy({ $0.item?.parts == .values }),
+        !paths.contains(where: { mayHaveFew($0.path, own) }),
         let found = nearestPath(scan, index, key, conditions, own)
       {
         paths.append(found)
@@ -311,7 +313,7 @@ extension Planner {
         isMatched = true
         let count = keys[own].count
         // The first list takes no more room than it has in the statement; with others it is multiplied.
-        guard keys[own].bound != nil, combinations == 1 || combinations * count <= 10_000 else { continue }
+        guard keys[own].bound != nil, !key.isSpan, combinations == 1 || combinations * count <= 10_000 else { continue }
         if fewest.map({ count < keys[$0].count }) ?? true { fewest = own }
       }
       guard isMatched else { break }
@@ -325,7 +327,7 @@ extension Planner {
       /// As far as the key's next columns are those of a compared row, and run the same way.
       func shortened(_ bound: RangeBound, _ condition: KeyCondition) -> RangeBound {
         let next = zip(indexKeys[(place + 1)...], condition.further).prefix {
-          $0.descending == key.descending && isSubject($1, $0, scan)
+          $0.descending == key.descending && !$0.isSpan && isSubject($1, $0, scan)
         }
         var bound = bound
         bound.further = Array(bound.further.prefix(next.count))
@@ -340,13 +342,14 @@ extension Planner {
       let matching = keys.filter { isSubject($0.subject, key, scan) }
       for condition in matching.filter(\.isExact) + matching.filter({ !$0.isExact }) where path.overlapped == nil {
         switch condition.kind {
-        case .lower(let bound): add(bound, condition, isLower: true)
-        case .upper(let bound): add(bound, condition, isLower: false)
+        case .lower(let bound) where !key.isSpan: add(bound, condition, isLower: true)
+        case .upper(let bound) where !key.isSpan: add(bound, condition, isLower: false)
         case .prefix(let lower, let upper):
           add(lower, condition, isLower: true)
           if let upper { add(upper, condition, isLower: false) }
-        case .overlaps(let value) where path.lower == nil && path.upper == nil && path.index?.disjointPlace == place:
-          path.overlapped = value
+        case .overlaps(let value, let meetsEmpty)
+        where path.lower == nil && path.upper == nil && path.index?.overlapPlace == place:
+          (path.overlapped, path.meetsEmpty) = (value, meetsEmpty)
         default: continue
         }
         tell(condition.conjunct)
@@ -402,8 +405,10 @@ extension Planner {
 }
 
 extension IndexDescriptor {
-  /// Of an exclusion constraint: the key whose ranges do not overlap where the keys before it are equal.
-  var disjointPlace: Int? {
+  /// The key among whose ranges overlaps are found where the keys before it are equal: its spans, or because those of an exclusion
+  /// constraint do not overlap each other.
+  var overlapPlace: Int? {
+    if endsWithSpan { return keys.count - 1 }
     guard exclusion.last == "&&", case let key = keys[exclusion.count - 1] else { return nil }
     return TypeTable.isRange(key.type.id) && !key.descending ? exclusion.count - 1 : nil
   }

@@ -5,7 +5,7 @@ internal import Values
 // 1. the rows within bounds of later columns: `WHERE made > …`
 // 2. the first rows of each, where they are enough (Planner+FirstRows.swift): `SELECT shop, max(made) … GROUP BY shop`
 //
-// or both at once. Execution/SkipScanSource.swift reads them; OverlapSearch.swift skips in the indexes of exclusion constraints.
+// or both at once. Execution/SkipScanSource.swift reads them; OverlapSearch.swift skips to the ranges that an index ends with.
 
 extension Planner {
   /// By how much a skip scan must seem better: a sample misses rare values, each of which costs its seeks.
@@ -73,7 +73,7 @@ extension Planner {
     else { return [] }
     var plain = SkipPath(keys: keys, path: AccessPath(index: index))
     plain.path.keyColumns = keys.map(\.keyColumn)
-    guard index?.exclusion.isEmpty != false else {
+    guard index?.exclusion.isEmpty != false, index?.endsWithSpan != true else {
       guard let found = withOverlap(plain, request), found.seeks < mostSeeks else { return [] }
       return [node(found, nil, request, predicate, wanted)]
     }
@@ -111,14 +111,14 @@ extension Planner {
 
   /// What is booked at a time, in whatever room.
   private func withOverlap(_ unbounded: SkipPath, _ request: ScanRequest) -> SkipPath? {
-    guard let place = unbounded.path.index?.disjointPlace else { return nil }
+    guard let place = unbounded.path.index?.overlapPlace else { return nil }
     for condition in request.keys where isSubject(condition.subject, unbounded.keys[place], request.scan) {
-      guard case .overlaps(let value) = condition.kind else { continue }
+      guard case .overlaps(let value, let meetsEmpty) = condition.kind else { continue }
       var found = unbounded
       let equalities = request.keys.filter { $0.bound != nil }
       found.used = addBounds(found.keys, request.scan, request.conditions, equalities, to: &found.path).used
       guard found.path.equal.count < place else { return nil }
-      found.path.overlapped = value
+      (found.path.overlapped, found.path.meetsEmpty) = (value, meetsEmpty)
       found.path.conditions.append(request.conditions[condition.conjunct])
       // To the room, to the range before, and to those within.
       found.seeks = 3 * values(of: found, columns: place, request.scan)

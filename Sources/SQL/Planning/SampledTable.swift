@@ -254,6 +254,8 @@ final class SampledTable {
           !table.columns.indices.contains(slot - base)
             || sample.cut(slot - base, of: table).fraction > Self.mostCut && !predicate.isNullTestOfColumn
         case .parameter, .slot, .subplan, .aggregate, .window: true
+        // ltree's operators are in the catalog, and as cheap as those that are built in.
+        case .call(let function, _) where function.symbol != nil && function.arguments.contains(.ltree): false
         case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
           .quantified(_, _, let function, _):
           function.routine != 0 || function.volatility == .volatile

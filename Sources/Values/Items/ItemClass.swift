@@ -24,13 +24,13 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   case lexemes = 1, elements, members, paths, trigrams, pairs
   /// What earlier releases made of `values` and `shapes`: it has no entries, and serves nothing.
   case scalars
-  /// Ranges, in a GiST or SP-GiST index of one column: SpanItems.swift.
+  /// Ranges, in a GiST or SP-GiST index: SpanItems.swift.
   case spans
   /// Points and their kin, in any index that takes them: ShapeItems.swift.
   case shapes
   /// A column of a plain type beside others, with btree_gin or btree_gist: its value is its item.
   case values
-  /// The first column of an ordinary index, where it has networks or paths: NestedKeys.swift. No index is declared with it.
+  /// A column of an ordinary index that has networks or paths: NestedKeys.swift. No index is declared with it.
   case nested
 
   /// PostgreSQL's name.
@@ -59,8 +59,8 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
   /// Whether values of the type can be `spans`.
   package static func hasSpans(_ type: SQLType) -> Bool { SpanItems.takes(type.id) }
 
-  /// Whether they are ranges of numerics.
-  package static func hasDecimals(_ type: SQLType) -> Bool { RangeType.of(type.id)?.subtype == .numeric }
+  /// Whether they are the built-in ranges of numerics.
+  package static func hasDecimals(_ type: SQLType) -> Bool { type.id == .numrange || type.id == .nummultirange }
   /// Whether they can be `shapes`.
   package static func hasShapes(_ type: SQLType) -> Bool { ShapeItems.takes(type.id) }
   /// Whether they are `nested`.
@@ -258,7 +258,7 @@ extension ItemClass {
     switch (self, symbol) {
     case (.elements, "= ANY"): return .item(ItemClass.element(query, type))
     case (.elements, _): return try elements(symbol, try ArrayView(query.bytes))
-    case (.spans, _): return try SpanItems.need(symbol, query, type)
+    case (.spans, _): return try SpanItems.need(symbol, query, type, column: column)
     case (.trigrams, _): return try TrigramItems.need(symbol, query.bytes, setting)
     case (.shapes, _): return ShapeItems.need(near: ShapeItems.bounds(query, type), column: column)
     case (.values, _): return .item(ItemClass.element(query, column))

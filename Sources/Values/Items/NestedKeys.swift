@@ -8,7 +8,7 @@ enum NestedKeys {
   static func serves(_ symbol: String, _ query: TypeID) -> Bool {
     switch query {
     case .inet, .cidr: ["<<", "<<=", ">>", ">>=", "&&"].contains(symbol)
-    case .ltree: symbol == "@>"
+    case .ltree: symbol == "@>" || symbol == "<@"
     case .lquery: symbol == "~"
     default: false
     }
@@ -17,7 +17,7 @@ enum NestedKeys {
   /// Where the keys are for which `column symbol query` may hold.
   static func need(_ symbol: String, _ query: Value, _ type: TypeID) throws(SQLError) -> ItemNeed {
     switch type {
-    case .ltree: above(LabelPath(query))
+    case .ltree: symbol == "@>" ? above(LabelPath(query)) : below(query.bytes.array)
     case .lquery: matching(try LabelPattern(query.bytes))
     default: .ranges(networks(symbol, NetworkAddress(query)))
     }
@@ -49,18 +49,36 @@ enum NestedKeys {
       })
   }
 
-  /// By the labels that the pattern begins with.
+  private static func below(_ text: [UInt8], isPrefix: Bool = false) -> ItemNeed {
+    text.isEmpty ? .anything : .ranges([(text, text + [isPrefix ? 0xff : LabelPath.dot + 1])])
+  }
+
   private static func matching(_ pattern: LabelPattern) -> ItemNeed {
+    let (text, isPrefix) = beginning(of: pattern)
+    return below(text, isPrefix: isPrefix)
+  }
+
+  /// The labels that the pattern begins with, and whether the last may go on.
+  fileprivate static func beginning(of pattern: LabelPattern) -> (text: [UInt8], isPrefix: Bool) {
     var text: [UInt8] = []
-    var end = LabelPath.dot + 1
+    var isPrefix = false
     for item in pattern.items {
       guard item.words.count == 1, !item.isNegated, item.low >= 1, case let word = item.words[0], !word.isFolded,
         !word.isOfWords, text.count + word.text.count <= longestPath
       else { break }
       text += (text.isEmpty ? [] : [LabelPath.dot]) + word.text.array
-      if word.isPrefix { end = 0xff }
+      isPrefix = word.isPrefix
       if word.isPrefix || item.high > 1 { break }
     }
-    return text.isEmpty ? .anything : .ranges([(text, text + [end])])
+    return (text, isPrefix)
+  }
+}
+
+extension LabelPath {
+  /// The pattern of all paths that an index has to read for another; nil where that is all of them.
+  package static func pattern(around other: [UInt8]) -> [UInt8]? {
+    let found = Bytes.with(other) { (try? LabelPattern($0)).map(NestedKeys.beginning) }
+    guard let (text, isPrefix) = found, !text.isEmpty else { return nil }
+    return text + Array((isPrefix ? "*.*" : ".*").utf8)
   }
 }

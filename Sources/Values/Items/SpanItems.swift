@@ -1,24 +1,25 @@
 package import Syntax
 
-// Ranges over numbers, dates and timestamps as items, so that those which overlap another are found.
+// Ranges as items, so that those which overlap another are found.
 //
 //   00                           an empty range
 //   1 + level · lower end        8 bytes, big-endian, sign bit inverted; no lower end is the least number
 //
 // A range is of the first level L for which its ends are less than 4^L apart. What overlaps [a, b] on that level therefore begins
 // in (a − 4^L, b]: one interval of entries for each level, and few of them are in it for nothing. A multirange has the items
-// of its ranges. A numeric counts as its place among coordinates (ShapeItems.swift).
+// of its ranges. A numeric counts as its place among coordinates (ShapeItems.swift), and so does a float; what is
+// neither of those nor kept as an integer, as the first 8 bytes of its key.
 
 enum SpanItems {
   private static let empty: [UInt8] = [0]
-  private static let levels = 0...32
+  fileprivate static let levels = 0...32
 
   static func takes(_ type: TypeID) -> Bool {
-    RangeType.all.contains { $0.id == type || $0.multirange == type }
+    type.isOfDefinedRanges ? !SQLType(type).isArray : RangeType.of(type) != nil
   }
 
   /// Both ends count as within: the condition itself is exact.
-  private static func ends(_ value: Value) throws(SQLError) -> [(lower: Int64, upper: Int64)] {
+  fileprivate static func ends(_ value: Value) throws(SQLError) -> [(lower: Int64, upper: Int64)] {
     let set = try RangeSet(value)
     return set.spans.map {
       (
@@ -28,10 +29,19 @@ enum SpanItems {
     }
   }
 
-  private static func number(_ value: Value, _ type: TypeID) -> Int64 {
-    guard type == .numeric else { return value.int }
-    let near = Numeric.double(value)
-    return near.isNaN ? .max : Int64(bitPattern: ShapeItems.place(near) ^ 1 << 63)
+  fileprivate static func number(_ value: Value, _ type: TypeID) -> Int64 {
+    switch type {
+    case .int2, .int4, .int8, .date, .time, .timestamp, .timestamptz, .money: return value.int
+    case .numeric, .float4, .float8:
+      let near = type == .numeric ? Numeric.double(value) : value.double
+      return near.isNaN ? .max : Int64(bitPattern: ShapeItems.place(near) ^ 1 << 63)
+    case .interval: return Int64(clamping: Interval(value).comparable)
+    default:
+      var key = ByteBuffer(capacity: 32)
+      KeyCodec.appendValue(value, type, &key)
+      let head = (0..<8).reduce(0 as UInt64) { $0 << 8 | UInt64($1 < key.count ? key[$1] : 0) }
+      return Int64(bitPattern: head ^ 1 << 63)
+    }
   }
 
   private static func item(_ level: Int, _ place: UInt64) -> [UInt8] {
@@ -52,8 +62,12 @@ enum SpanItems {
   }
 
   /// What a row must have for `column symbol query`, where the query is a range, a multirange or one value.
-  static func need(_ symbol: String, _ query: Value, _ type: TypeID) throws(SQLError) -> ItemNeed {
-    guard RangeType.of(type) != nil else { return overlapping(number(query, type), number(query, type)) }
+  static func need(_ symbol: String, _ query: Value, _ type: TypeID, column: TypeID) throws(SQLError) -> ItemNeed {
+    guard let own = RangeType.of(column) else { throw RangeSet.damaged() }
+    guard type == own.id || type == own.multirange else {
+      let number = number(query, own.subtype)
+      return overlapping(number, number)
+    }
     if symbol == "=" { return .all(try items(of: query).map { .item($0) }) }
     let ends = try ends(query)
     guard let lower = ends.first?.lower, let upper = ends.last?.upper else {
@@ -74,14 +88,42 @@ enum SpanItems {
   }
 
   private static func overlapping(_ lower: Int64, _ upper: Int64) -> ItemNeed {
-    .ranges(
-      levels.map { level in
-        let reach = UInt64.max >> UInt64(64 - 2 * level)
-        var last = item(level, place(upper))
-        last.append(KeyCodec.afterAll)
-        return (item(level, place(lower) - min(reach, place(lower))), last)
-      })
+    .ranges(levels.map { interval($0, lower, upper) })
   }
+
+  fileprivate static func interval(_ level: Int, _ lower: Int64, _ upper: Int64) -> ItemInterval {
+    let reach = UInt64.max >> UInt64(64 - 2 * level)
+    var last = item(level, place(upper))
+    last.append(KeyCodec.afterAll)
+    return (item(level, place(lower) - min(reach, place(lower))), last)
+  }
+}
+
+/// Where the ranges that overlap or touch another are, in a key column that has a range's item behind the marker of a value.
+package struct SpanWindow {
+  private let ends: (lower: Int64, upper: Int64)
+  /// What items begin with, but that of empty ranges.
+  package static let firstBytes = UInt8(1)...UInt8(SpanItems.levels.count)
+
+  package static func appendKey(_ range: Value, to key: inout ByteBuffer) throws(SQLError) {
+    key.append(KeyCodec.present)
+    for item in try SpanItems.items(of: range) { key.append(item) }
+  }
+
+  /// Around a range or one value; nil for an empty range.
+  package init?(_ query: Value, isRange: Bool, _ column: KeyColumn) throws(SQLError) {
+    guard let type = RangeType.of(column.type.id) else { throw RangeSet.damaged() }
+    if isRange {
+      guard let own = try SpanItems.ends(query).first else { return nil }
+      ends = own
+    } else {
+      let number = SpanItems.number(query, type.subtype)
+      ends = (number, number)
+    }
+  }
+
+  /// Of the items that begin with a byte.
+  package func interval(_ first: UInt8) -> ItemInterval { SpanItems.interval(Int(first) - 1, ends.lower, ends.upper) }
 }
 
 /// Where the ranges that overlap another begin, among keys in the order of ranges (KeyCodec.swift).

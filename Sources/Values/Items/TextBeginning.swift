@@ -2,7 +2,7 @@ internal import Platform
 internal import Syntax
 
 /// A test of texts that may tell what they begin with, so that an index in their order has them together.
-package enum TextBeginning {
+package enum TextBeginning: Sendable {
   case like(foldsCase: Bool)
   case regex(foldsCase: Bool)
   case startsWith
@@ -34,6 +34,13 @@ package enum TextBeginning {
       var parser = RegexParser(String(decoding: pattern, as: UTF8.self), flags: flags)
       guard let node = try? parser.parse() else { return [] }
       return Self.anchored(node, hasLines: parser.flags.newlineAnchors)
+    }
+  }
+
+  /// Of a pattern: the least text that may pass, or bytes behind all that do. Text has no byte FF.
+  package func bound(isUpper: Bool) -> ScalarFunction {
+    ScalarFunction(isUpper ? "behind_pattern" : "before_pattern", [.text], returns: .text) { (a, c) throws(SQLError) in
+      Value(c.arena.copy(bytes(a[0].bytes.array) + (isUpper ? [0xff] : [])))
     }
   }
 

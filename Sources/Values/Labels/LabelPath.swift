@@ -37,9 +37,10 @@ package struct LabelPath {
 
   // MARK: Parts
 
-  func starts(with other: LabelPath) -> Bool {
-    guard !other.text.isEmpty, text.starts(with: other.text) else { return other.text.isEmpty }
-    return text.count == other.text.count || text[other.text.count] == LabelPath.dot
+  /// Whether the path of a text is another's, or below it.
+  static func starts(_ text: Bytes, with other: Bytes) -> Bool {
+    guard !other.isEmpty, text.starts(with: other) else { return other.isEmpty }
+    return text.count == other.count || text[other.count] == dot
   }
 
   /// The labels from `start` up to `end`, which may lie behind the last.

@@ -122,21 +122,27 @@ struct LabelPattern {
   }
 
   /// Whether the pattern that a value of type lquery is matches.
-  static func matches(_ value: Value, _ path: LabelPath) throws(SQLError) -> Bool {
+  static func matches(_ value: Value, _ path: Value) throws(SQLError) -> Bool {
     let kept = try known.value(value.bytes) { () throws(SQLError) in try Kept(value.bytes) }
     defer { withExtendedLifetime(kept) {} }
-    return try kept.pattern.matches(path)
+    // Most paths fail before they are taken apart.
+    for word in kept.required where !word.mayBe(in: path.bytes) { return false }
+    return try kept.pattern.matches(LabelPath(path))
   }
 
   private final class Kept: @unchecked Sendable {
     // Unchecked: nothing changes it, or the text that its words borrow.
     private let text: Arena
     let pattern: LabelPattern
+    /// The last few of the words that every match has.
+    let required: [LabelWord]
 
     init(_ bytes: Bytes) throws(SQLError) {
       let text = Arena(initialBytes: max(bytes.count, 64))
       self.text = text
       pattern = try LabelPattern(text.copy(bytes))
+      required = pattern.items.filter { $0.words.count == 1 && !$0.isNegated && $0.low > 0 }.suffix(4).reversed()
+        .map { $0.words[0] }
     }
   }
   private static let known = PatternCache<Kept> { 64 * $0.pattern.items.count }

@@ -87,10 +87,33 @@ indirect enum LabelSearch {
     }
   }
 
-  func matches(_ path: LabelPath) throws(SQLError) -> Bool {
+  /// Whether the search that a value of type ltxtquery is matches.
+  static func matches(_ value: Value, _ path: Value) throws(SQLError) -> Bool {
+    let kept = try known.value(value.bytes) { () throws(SQLError) in try Kept(value.bytes) }
+    defer { withExtendedLifetime(kept) {} }
+    return try kept.search.matches(path)
+  }
+
+  private final class Kept: @unchecked Sendable {
+    // Unchecked: nothing changes it, or the text that its words borrow.
+    private let text: Arena
+    let search: LabelSearch
+    let sizeBytes: Int
+
+    init(_ bytes: Bytes) throws(SQLError) {
+      let text = Arena(initialBytes: max(bytes.count, 64))
+      (self.text, sizeBytes) = (text, bytes.count)
+      search = try LabelSearch(text.copy(bytes))
+    }
+  }
+  private static let known = PatternCache<Kept> { 32 * $0.sizeBytes }
+
+  private func matches(_ path: Value) throws(SQLError) -> Bool {
     guard !StackGuard.isLow else { throw SQLError(.tooComplex, "ltxtquery is nested too deeply") }
     switch self {
-    case .word(let word): return path.places.indices.contains { word.matches(path[$0]) }
+    case .word(let word):
+      guard word.mayBe(in: path.bytes), case let labels = LabelPath(path) else { return false }
+      return labels.places.indices.contains { word.matches(labels[$0]) }
     case .not(let inner): return try !inner.matches(path)
     case .and(let parts):
       for part in parts where try !part.matches(path) { return false }

@@ -39,6 +39,9 @@ struct LabelWord {
     }
   }
 
+  /// False where it matches no label of the path.
+  func mayBe(in path: Bytes) -> Bool { isFolded || isOfWords || path.firstIndex(of: text) != nil }
+
   private func matchesAsWritten(_ own: Bytes, _ label: Bytes) -> Bool {
     func fits(_ own: Bytes, _ other: Bytes) -> Bool { isPrefix ? other.starts(with: own) : other.equals(own) }
     guard isOfWords else { return fits(own, label) }

@@ -10,13 +10,14 @@ import Testing
     let session: SQLSession
     var helped = 0
 
-    init(_ type: String, index: String, _ values: [String], seed: UInt64) throws {
+    init(_ type: String, index: String, _ values: [String], seed: UInt64, setUp: String = "") throws {
       database = try TestSQL()
       session = database.session()
       let rows = values.enumerated().map { "(\($0), \($1))" }.joined(separator: ", ")
       let said = session.lines(
         """
         CREATE EXTENSION ltree; CREATE EXTENSION pg_trgm; CREATE EXTENSION btree_gin; CREATE EXTENSION citext;
+        \(setUp)
         CREATE TABLE found (id int PRIMARY KEY, v \(type)); CREATE INDEX search ON found \(index);
         INSERT INTO found VALUES \(rows); CREATE TABLE bare AS SELECT * FROM found; ANALYZE;
         SET default_transaction_isolation = '\(seed % 2 == 0 ? "serializable" : "read committed")'
@@ -154,6 +155,157 @@ import Testing
       twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id", seed: seed)
     }
     #expect(twins.helped >= 60)
+    twins.helped = 0
+    for _ in 0..<60 {
+      let paths = "(SELECT ARRAY['\(joined(labels, least: 0))', NULL, '\(joined(labels, least: 1))']::ltree[])"
+      let patterns = "(SELECT ARRAY['\(joined(items, least: 1))', 'b.\(joined(items, least: 1))']::lquery[])"
+      let conditions = [
+        "v <@ \(paths)", "v @> \(paths)", "\(paths) @> v", "\(paths) <@ v", "v <@ ANY (\(paths)::ltree[])",
+        "v ? \(patterns)", "\(patterns) ? v",
+      ]
+      twins.compare("SELECT id FROM $ WHERE \(conditions[random.below(7)]) ORDER BY id", seed: seed)
+    }
+    #expect(twins.helped >= 40)
+  }
+
+  /// Ranges of all lengths, on a grid so that they touch.
+  private static func range(_ type: String, _ random: inout SeededRandomness) -> String {
+    if random.below(12) == 0 { return "\(random.below(2) == 0 ? "'empty'" : "NULL")::\(type)" }
+    let lower = random.below(200) - 100
+    let ends = [lower, lower + [0, 1, 1, 2, 3, 4, 5, 16, 70][random.below(9)]].map {
+      random.below(25) == 0 ? "NULL" : element(type, $0)
+    }
+    return "\(type)(\(ends[0]), \(ends[1]), '\(["[)", "[]", "(]"][random.below(3)])')"
+  }
+
+  private static func element(_ type: String, _ number: Int) -> String {
+    type == "tstzrange" ? "to_timestamp(\(number))" : type == "numrange" ? "\(number) / 4.0" : "\(number)"
+  }
+
+  @Test(arguments: ["int4range", "numrange", "tstzrange"], 1...6 as ClosedRange<UInt64>)
+  func rangesBesideOtherColumnsAreFound(_ type: String, _ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    let room = "nullif(id % 4, 3)"
+    let keys = ["(\(room)), v", "v, (\(room))", "(id % 2), (\(room)), v"][Int(seed - 1) / 2]
+    let values = (0..<600).map { _ in Self.range(type, &random) }
+    var twins = try Twins(type, index: "USING gist (\(keys))", values, seed: seed)
+    for round in 0..<80 {
+      let other = "(SELECT \(random.below(4) == 0 ? values[random.below(600)] : Self.range(type, &random)))"
+      let symbol = ["&&", "@>", "<@", "-|-", "=", "<", ">="][random.below(7)]
+      let tests = [
+        "v \(symbol) \(other)", "\(other) \(symbol) v", "v @> (SELECT \(Self.element(type, random.below(200) - 100)))",
+      ]
+      let rooms = ["\(room) = 1", "\(room) IN (2, 0)", "\(room) IS NULL"][random.below(3)]
+      let order = ["id", "\(room) DESC, id", "v, id LIMIT 9"][random.below(3)]
+      let condition = "id % 2 = \(random.below(2)) AND \(rooms) AND \(tests[random.below(3)])"
+      twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY \(order)", seed: seed)
+      guard round == 40 else { continue }
+      let moved = Self.range(type, &random)
+      for table in ["found", "bare"] { _ = twins.session.lines("UPDATE \(table) SET v = \(moved) WHERE id % 7 = 0") }
+    }
+    #expect(twins.helped >= 20)
+  }
+
+  /// Some values are alike in their first 8 bytes.
+  @Test(
+    arguments: [
+      ("float8", ["'-inf'", "-1e300", "-2.5", "'-0'", "0", "1e-9", "1", "7.25", "1e12", "'inf'", "'NaN'"]),
+      ("float4", ["-3", "0", "0.1", "0.3", "9", "'NaN'"]), ("time", ["'00:00'", "'08:00'", "'08:00:01'", "'24:00'"]),
+      ("interval", ["'-9000000 years'", "'-1 day'", "'0'", "'24 h'", "'1 day'", "'1 mon'", "'9000000 years'"]),
+      ("inet", ["'0.0.0.0'", "'10.0.0.0/8'", "'10.0.0.1'", "'10.9.0.0'", "'::1'", "'::2'", "'ff::'"]),
+      ("text", ["''", "'a'", "'abcdefgh'", "'abcdefghi'", "'abcdefghz'", "'b'", "'é'"]),
+    ], ["v", "(id % 2), v"])
+  func rangesOfOwnTypesAreFound(_ kind: (subtype: String, ascending: [String]), _ keys: String) throws {
+    var random = SeededRandomness(seed: 1)
+    let values = kind.ascending.map { "(\($0))::\(kind.subtype)" } + ["NULL"]
+    func range() -> String {
+      let low = random.below(values.count - 1)
+      let ends = [random.below(9) == 0 ? "NULL" : values[low], values[min(low + random.below(3), values.count - 1)]]
+      return "own(\(ends[0]), \(ends[1]), '\(["[)", "[]"][random.below(2)])')"
+    }
+    var twins = try Twins(
+      "own", index: "USING gist (\(keys))", (0..<300).map { _ in range() }, seed: 1,
+      setUp: "CREATE TYPE own AS RANGE (subtype = \(kind.subtype));")
+    for _ in 0..<40 {
+      let test =
+        random.below(3) == 0
+        ? "@> (SELECT \(values[random.below(values.count - 1)]))"
+        : "\(["&&", "@>", "<@", "-|-", "="][random.below(5)]) (SELECT \(range()))"
+      twins.compare("SELECT id FROM $ WHERE id % 2 = 1 AND v \(test) ORDER BY id + 0", seed: 1)
+    }
+    #expect(twins.helped >= 10)
+  }
+
+  @Test(arguments: [1, 2] as [UInt64]) func pathsBehindATenantAreFound(_ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    func path() -> String {
+      (0..<random.below(4)).map { _ in ["a", "ab", "b"][random.below(3)] }.joined(separator: ".")
+    }
+    let values = (0..<600).map { _ in "'\(path())'" } + ["NULL"]
+    var twins = try Twins(
+      "ltree, tenant int GENERATED ALWAYS AS (id % 3) STORED", index: "USING gist (tenant, v)", values, seed: seed)
+    for _ in 0..<60 {
+      let pattern = ["a.*", "*.b", "a*.b", "ab.a.*{1}"][random.below(4)]
+      let tests = [
+        "v @> (SELECT '\(path())'::ltree)", "v ~ (SELECT '\(pattern)'::lquery)",
+        "v <@ (SELECT ARRAY['\(path())', 'b.a']::ltree[])",
+      ]
+      let tenant = ["0", "1", "2", "NULL::int", "5000000000"][random.below(5)]
+      let query = "SELECT id FROM $ WHERE tenant = (SELECT \(tenant)) AND \(tests[random.below(3)]) ORDER BY id + 0"
+      twins.compare(query, seed: seed)
+      let plan = twins.session.lines("EXPLAIN " + query.replacing("$", with: "found"))
+      #expect(plan.contains { $0.contains("Index Cond") && $0.contains("(v ") }, "\(plan)")
+    }
+  }
+
+  @Test func aTenantsNearestComeFirst() throws {
+    let values = (0..<3000).map { "point(\($0 % 50), \($0 / 50))" }
+    var twins = try Twins("point", index: "USING gist ((id % 2), v)", values, seed: 1)
+    let query = "SELECT v <-> '(7, 7)' FROM $ WHERE id % 2 = 0 ORDER BY 1 LIMIT 3"
+    twins.compare(query, seed: 1)
+    #expect(twins.session.lines("EXPLAIN " + query.replacing("$", with: "found")).contains { $0.contains("Order By") })
+  }
+
+  /// Also in whatever room, and with an exclusion constraint's index.
+  @Test(arguments: [
+    "CREATE INDEX ON t USING gist (room, v)", "ALTER TABLE t ADD EXCLUDE USING gist (room WITH =, v WITH &&)",
+  ])
+  func fewOfARoomsRangesAreRead(_ definition: String) throws {
+    let test = try TestSQL()
+    let session = test.session()
+    _ = session.lines(
+      """
+      CREATE EXTENSION btree_gist; CREATE TABLE t (id int PRIMARY KEY, room int, v int4range);
+      INSERT INTO t SELECT i, i % 3, int4range(i, i + i % 4) FROM generate_series(1, 6000) i WHERE i % 4 > 0 OR i < 9;
+      \(definition); ANALYZE
+      """)
+    let cases = [
+      ("room = 1 AND v @> 3001", "3001"), ("v && '[3000,3002)'", "2999 3001"),
+      ("room = 1 AND v <@ '[3000,3006)'", "4 3001"), ("room = 2 AND v @> '[3000,3002)'::int4range", "2999"),
+      ("room = 2 AND v @> (SELECT 'empty'::int4range) AND id + 0 < 9", "2 5 8"),
+    ]
+    for (condition, ids) in cases {
+      let query = "SELECT id FROM t WHERE \(condition) ORDER BY id + 0"
+      #expect(session.lines(query).dropFirst().joined(separator: " ") == ids, "\(condition)")
+      let plan = session.lines("EXPLAIN " + query)
+      #expect(plan.contains { $0.contains("Index Cond") && ($0.contains("@") || $0.contains("&&")) }, "\(plan)")
+    }
+  }
+
+  /// The beginnings have wildcards and escapes of their own.
+  @Test(arguments: ["(v)", "(v DESC)"], [1, 2] as [UInt64])
+  func textsAreFoundByWhatOthersBeginWith(_ index: String, _ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    let parts = ["a", "b", "/", "é", "%", "_", "\\\\", "\\%", "z"]
+    func text() -> String { "'" + (0..<random.below(5)).map { _ in parts[random.below(parts.count)] }.joined() + "'" }
+    var twins = try Twins("text", index: index, (0..<3000).map { _ in text() } + ["NULL"], seed: seed)
+    for _ in 0..<30 {
+      let test = ["v LIKE w || '%'", "v LIKE w || '/' || '%'", "v ^@ w", "starts_with(v, w || 'a')"][random.below(4)]
+      twins.compare(
+        "SELECT w, (SELECT sum(id) FROM $ WHERE \(test)) FROM (VALUES (\(text())), (\(text())), (NULL)) o (w)",
+        seed: seed)
+    }
+    #expect(twins.helped >= 25)
   }
 
   @Test(arguments: [1, 2] as [UInt64])

@@ -24,8 +24,6 @@ extension DefinitionRunner {
       }
       // With btree_gin; alone they are in their order.
       if keys.allSatisfy({ $0.items == .values }) { for place in keys.indices { keys[place].items = nil } }
-    } else if method == .gist || method == .spgist, keys.count == 1, ItemClass.hasSpans(keys[0].type) {
-      keys[0].items = .spans
     } else if !keys.allSatisfy({ KeyColumn($0.type).isOrderable }) {
       for place in keys.indices { keys[place].items = ItemClass.whole(keys[place].type) }
     }
@@ -48,6 +46,7 @@ extension DefinitionRunner {
       .init(
         id: id, name: name, schema: table.schema, table: table.id, storage: id, method: method, isUnique: create.unique,
         nullsNotDistinct: create.nullsNotDistinct, keys: keys, included: included, options: options))
+    index.arrangeRanges()
     if let condition = create.condition {
       let bound = try binder.rowCondition(condition, table, .indexPredicate, isWritten: true)
       guard bound.volatility == .immutable else {

@@ -75,6 +75,13 @@ extension ItemCondition {
 }
 
 extension ItemNeed {
+  /// A need of an ordinary index's key, among the entries that begin with `prefix`; nil: no entry does.
+  func placed(behind prefix: [UInt8]?) -> ItemNeed {
+    guard let prefix else { return .nothing }
+    if case .anything = self { return .ranges([(prefix, prefix + [KeyCodec.afterAll])]) }
+    return behind(prefix + [KeyCodec.present])
+  }
+
   /// The same with every item behind `prefix`.
   fileprivate func behind(_ prefix: [UInt8]) -> ItemNeed {
     switch self {

@@ -8,7 +8,7 @@ internal import Values
 /// nothing but its key is needed then is not fetched.
 final class ListScanSource: TableSource {
   private enum Search {
-    case items(ItemCondition, query: CompiledExpression)
+    case items(ItemCondition, query: CompiledExpression, leading: KeyBounds?)
     case keys(KeyBounds, isOrdered: Bool)
   }
   /// How many rows the first stretch has, which are three batches of a cursor, and the longest.
@@ -48,7 +48,10 @@ final class ListScanSource: TableSource {
     (self.listing, isStreamed) = (listing, listing.isStreamed)
     searches = try listing.lists.map { (list) throws(SQLError) in
       switch list.search {
-      case .items(let item): .items(item, query: try CompiledExpression(item.query))
+      case .items(let item):
+        .items(
+          item, query: try CompiledExpression(item.query),
+          leading: try list.leading.map { (path) throws(SQLError) in try KeyBounds(path, storage: list.index.storage) })
       case .keys(let path): .keys(try KeyBounds(path, storage: list.index.storage), isOrdered: list.isOrdered)
       }
     }
@@ -87,9 +90,12 @@ final class ListScanSource: TableSource {
       var condition = ListSieve.Condition(
         doubt: 1 << place, isExact: true, isCostly: own.isCostly, sparesFetch: listing.sparesFetch)
       switch search {
-      case .items(let item, let query):
+      case .items(let item, let query, let leading):
         let found = unsafe try item.need(try query.value(frame, &context)) { unsafe context.host?.setting($0) }
-        let need = item.placed(found.need, in: own.index.isPrimary ? plan.scan.table.storage : own.index.storage)
+        let need =
+          if let leading { unsafe found.need.placed(behind: try leading.prefixes(frame, &context).first) } else {
+            item.placed(found.need, in: own.index.isPrimary ? plan.scan.table.storage : own.index.storage)
+          }
         condition.isExact = found.isExact
         if !found.isExact { doubts |= condition.doubt }
         if isStreamed { stream = IntervalReader.Stream(need) }

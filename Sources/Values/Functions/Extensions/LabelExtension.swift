@@ -84,14 +84,14 @@ extension Extension {
     var query: TypeID
     /// The functions' names: path and query, query and path; the same for arrays; the first of an array.
     var names: (own: String, flipped: String, several: String, severalFlipped: String, first: String?)
-    var holds: @Sendable (LabelPath, Value) throws(SQLError) -> Bool
+    var holds: @Sendable (_ path: Value, _ query: Value) throws(SQLError) -> Bool
 
     /// The functions of each form, with the operators that mean them.
     private var forms: [(function: ScalarFunction, symbols: [(String, commutator: String?)])] {
       let (query, holds) = (query, holds)
       @Sendable func first(_ array: Value, _ asked: Value) throws(SQLError) -> Value? {
         for item in try ArrayView(array.bytes).values where !item.isNull {
-          if try holds(LabelPath(item), asked) { return item }
+          if try holds(item, asked) { return item }
         }
         return nil
       }
@@ -100,7 +100,7 @@ extension Extension {
       var forms: [(function: ScalarFunction, symbols: [(String, commutator: String?)])] = [
         (
           ScalarFunction(names.own, [.ltree, query], returns: .bool) { (a, _) throws(SQLError) in
-            Value(try holds(LabelPath(a[0]), a[1]))
+            Value(try holds(a[0], a[1]))
           }, plain
         ),
         (
@@ -119,7 +119,7 @@ extension Extension {
         forms.append(
           (
             ScalarFunction(names.flipped, [query, .ltree], returns: .bool) { (a, _) throws(SQLError) in
-              Value(try holds(LabelPath(a[1]), a[0]))
+              Value(try holds(a[1], a[0]))
             }, turned
           ))
       }
@@ -149,11 +149,11 @@ extension Extension {
     Test(
       symbol: "@>", flipped: "<@", query: .ltree,
       names: ("ltree_isparent", "", "_ltree_isparent", "_ltree_r_isparent", "_ltree_extract_isparent")
-    ) { (path, other) throws(SQLError) in LabelPath(other).starts(with: path) },
+    ) { (path, other) throws(SQLError) in LabelPath.starts(other.bytes, with: path.bytes) },
     Test(
       symbol: "<@", flipped: "@>", query: .ltree,
       names: ("ltree_risparent", "", "_ltree_risparent", "_ltree_r_risparent", "_ltree_extract_risparent")
-    ) { (path, other) throws(SQLError) in path.starts(with: LabelPath(other)) },
+    ) { (path, other) throws(SQLError) in LabelPath.starts(path.bytes, with: other.bytes) },
     Test(
       symbol: "~", flipped: "~", query: .lquery,
       names: ("ltq_regex", "ltq_rregex", "_ltq_regex", "_ltq_rregex", "_ltq_extract_regex")
@@ -170,6 +170,6 @@ extension Extension {
     Test(
       symbol: "@", flipped: "@", query: .ltxtquery,
       names: ("ltxtq_exec", "ltxtq_rexec", "_ltxtq_exec", "_ltxtq_rexec", "_ltxtq_extract_exec")
-    ) { (path, query) throws(SQLError) in try LabelSearch(query.bytes).matches(path) },
+    ) { (path, query) throws(SQLError) in try LabelSearch.matches(query, path) },
   ]
 }
