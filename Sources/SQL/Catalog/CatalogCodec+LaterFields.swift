@@ -178,7 +178,7 @@ extension IndexDescriptor {
     let classes = try r.list { r throws(SQLError) in try r.int() }
     guard classes.count == keys.count else { throw CatalogReader.damaged("the operator classes of index \(name)") }
     for (place, number) in classes.enumerated() where number != 0 {
-      keys[place].isSpan = number == Self.spanKey && place == keys.count - 1
+      keys[place].isSpan = number == Self.spanKey && place > 0
       if keys[place].isSpan { continue }
       guard let items = number == Self.definedSpans ? .spans : UInt8(exactly: number).flatMap(ItemClass.init) else {
         throw CatalogReader.damaged("unknown operator class \(number) of index \(name)")

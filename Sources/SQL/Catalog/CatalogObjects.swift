@@ -123,8 +123,8 @@ package struct IndexKey: Hashable, Sendable {
   package var nullsFirst = false
   /// How an index of values' parts (Values/Items) takes the column's apart; nil in others.
   package var items: ItemClass?
-  /// Whether entries have a range's span (Values/Items/SpanItems.swift) in its place, and so not its order: the last key of a
-  /// GiST index, behind plain ones.
+  /// Whether entries have a range's span (Values/Items/SpanItems.swift) in its place, and so not its order: the first range
+  /// of a GiST index, behind plain keys. It and the keys behind it are not decoded.
   package var isSpan = false
   /// How a B-tree was declared to order the column, where that is not its type's usual way.
   package var order: OrderClass?

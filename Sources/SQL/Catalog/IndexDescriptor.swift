@@ -116,19 +116,22 @@ package struct IndexDescriptor: Hashable, Sendable {
   /// over words, pieces of text, shapes or ranges.
   package var hasItems: Bool { keys.contains { $0.items != nil } }
 
-  /// Whether its last key `isSpan`.
-  var endsWithSpan: Bool { keys.last?.isSpan == true }
+  /// Of its key that `isSpan`.
+  var spanPlace: Int? { keys.firstIndex(where: \.isSpan) }
 
-  /// Has a GiST or SP-GiST index find its ranges. One behind plain columns is sought among the entries of their values;
-  /// else each column has entries of its own.
+  /// Those that its entries are in the order of, and can be decoded as far as their types allow.
+  var orderedKeys: ArraySlice<IndexKey> { keys.prefix { !$0.isSpan } }
+
+  /// Has a GiST or SP-GiST index find its ranges. Behind plain columns, which keep their order, the first is sought among the
+  /// entries of their values; else each column has entries of its own.
   mutating func arrangeRanges() {
-    guard method == .gist || method == .spgist, exclusion.isEmpty, let last = keys.indices.last else { return }
+    guard method == .gist || method == .spgist, exclusion.isEmpty else { return }
     let ranges = keys.indices.filter { ItemClass.hasSpans(keys[$0].type) }
-    let isSpan = last > 0 && ranges == [last] && !hasItems && TypeTable.isRange(keys[last].type.id)
-    keys[last].isSpan = isSpan
-    guard !isSpan, hasItems || !ranges.isEmpty else { return }
+    let isOfItems = hasItems || ranges.first == 0
+    let span = isOfItems ? nil : ranges.first { TypeTable.isRange(keys[$0].type.id) }
     for (place, key) in keys.enumerated() {
-      keys[place].items = ranges.contains(place) ? .spans : key.items ?? ItemClass.whole(key.type)
+      keys[place].isSpan = place == span
+      if isOfItems { keys[place].items = ranges.contains(place) ? .spans : key.items ?? ItemClass.whole(key.type) }
     }
   }
 }

@@ -12,7 +12,7 @@ struct EntryDecoder {
       plan.entryFilter.map { Set($0.columnsUsed.map { $0 - plan.scan.base }) }
       ?? Set(plan.filterPlaces + plan.otherPlaces)
     var taken: Set<Int> = []
-    func columns(_ keys: [IndexKey]) -> [(column: KeyColumn, slot: FrameSlot?)] {
+    func columns(_ keys: ArraySlice<IndexKey>) -> [(column: KeyColumn, slot: FrameSlot?)] {
       var columns = keys.map { key -> (column: KeyColumn, slot: FrameSlot?) in
         let column = key.keyColumn
         guard let number = key.column, wanted.contains(number - 1), column.isComparable,
@@ -23,8 +23,8 @@ struct EntryDecoder {
       while let last = columns.last, last.slot == nil { columns.removeLast() }
       return columns
     }
-    entryColumns = columns(plan.path.index?.keys ?? [])
-    rowKeyColumns = columns(plan.scan.table.primaryIndex?.keys ?? [])
+    entryColumns = columns(plan.path.index?.orderedKeys ?? [])
+    rowKeyColumns = columns(plan.scan.table.primaryIndex?.orderedKeys ?? [])
   }
 
   func decode(_ key: Bytes, _ entry: Bytes, into frame: Frame, _ arena: Arena) throws(SQLError) {

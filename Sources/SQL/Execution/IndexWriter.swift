@@ -28,7 +28,7 @@ final class IndexWriter {
     prefix = KeySpace.prefix(descriptor.storage)
     hasItems = descriptor.hasItems
     columns = descriptor.keys.map(\.keyColumn)
-    spanPlace = descriptor.keys.firstIndex(where: \.isSpan) ?? -1
+    spanPlace = descriptor.spanPlace ?? -1
     var places: [Int] = []
     var sources = Set(descriptor.keys.compactMap(\.column).map { $0 - 1 })
     var expressions: [CompiledExpression?] = []

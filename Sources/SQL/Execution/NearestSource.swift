@@ -5,7 +5,8 @@ internal import Transactions
 internal import Values
 
 /// The rows by their distance from a value. The index is searched ever further around it; a row is given when no row that is still
-/// missed can be nearer. The last search reads the table, which alone has the rows without a distance.
+/// missed can be nearer. The last search reads the table, which alone has the rows without a distance;
+/// or the rows of the filter's tenant, as soon as those are about as few as the ones that were found.
 final class NearestSource: TableSource {
   private struct Row {
     /// As a number in the same order; null is further than all distances.
@@ -20,6 +21,9 @@ final class NearestSource: TableSource {
   private let order: NearestOrder
   private let query: CompiledExpression
   private let distance: CompiledExpression
+  private let among: CompiledExpression?
+  /// The entries of the rows that can pass, and how many they are at least.
+  private var candidates: (entries: ItemNeed, leastCount: Int)?
   private let lists: ListReader
   private let intervals: IntervalReader
   private var surroundings: Surroundings?
@@ -40,6 +44,7 @@ final class NearestSource: TableSource {
     order = plan.path.nearest!
     query = try CompiledExpression(order.item.query)
     distance = try CompiledExpression(order.distance)
+    among = try order.among.map { (item) throws(SQLError) in try CompiledExpression(item.query) }
     lists = ListReader(state, plan.scan.table, transaction)
     intervals = IntervalReader(state, plan, transaction)
     try super.init(state, plan, transaction: transaction)
@@ -51,6 +56,9 @@ final class NearestSource: TableSource {
     let value = unsafe try query.value(frame, &context)
     surroundings = try Surroundings(order.item.parts, column: order.item.column, around: value, radius: radius)
     reach = 0
+    guard let item = order.among, let among, let index = plan.path.index else { return }
+    let need = unsafe try item.need(try among.value(frame, &context)) { _ in nil }.need
+    candidates = (item.placed(need, in: index.storage), 0)
   }
 
   override func next() throws(SQLError) -> Bool {
@@ -80,18 +88,33 @@ final class NearestSource: TableSource {
     intervals.reset(unsafe transaction)
     let before = seen.count
     far += waiting
-    if let search = surroundings?.wider(found: before, new: newlySeen),
-      let rows = try rows(search.need)
-    {
+    if try readCandidates(most: min(max(32, 2 * before), order.mostRows)) {
+      reach = nil
+    } else if let search = surroundings?.wider(found: before, new: newlySeen), let rows = try rows(search.need) {
       try read(rows.filter { seen.insert($0.array).inserted })
       reach = Row.rank(search.distance)
     } else {
-      try readTable()
+      if try !readCandidates(most: order.mostRows) { try readTable() }
       // It may have begun too wide.
       (reach, radius) = (nil, nil)
     }
     newlySeen = seen.count - before
     try sort(reach == nil ? Self.firstRows : far.count)
+  }
+
+  /// Reads all rows that can pass and are not seen yet, unless they are more than `most`.
+  private func readCandidates(most: Int) throws(SQLError) -> Bool {
+    guard let (entries, leastCount) = candidates, most >= 2 * leastCount else { return false }
+    if case .nothing = entries { return true }
+    var rows: [ListedRow] = []
+    guard case .item(let list) = entries,
+      try lists.read(list: list, in: Stretch(), most: most, into: &rows, lists.lasting)
+    else {
+      candidates?.leastCount = most
+      return false
+    }
+    try read(rows.map { lists.lasting.copy(lists.key(of: $0)) }.filter { seen.insert($0.array).inserted })
+    return true
   }
 
   /// The keys of the rows that a search finds; nil where it is better to read the table.

@@ -3,7 +3,7 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-/// Finds where an index that ends with a range has those that overlap or touch another. A group is the entries whose columns
+/// Finds where an index with a range behind plain columns has those that overlap or touch another. A group is the entries whose columns
 /// before the range are equal.
 ///
 /// - Under an exclusion constraint a group's ranges do not overlap each other: of those that begin before the one sought, only the
@@ -21,13 +21,17 @@ final class OverlapSearch {
   /// To the next group, and back to the last range that begins before the one sought.
   private var forward = ScanCursor()
   private var backward = ScanCursor()
+  /// For looks that do not count as read.
+  private var looker = ScanCursor()
+  /// To fetch so many rows takes as long as to read an interval on each level.
+  private static let fewEntries = 16
 
   init?(_ path: AccessPath) throws(SQLError) {
     guard let overlapped = path.overlapped, let place = path.index?.overlapPlace else { return nil }
     sought = try CompiledExpression(overlapped)
     (groupColumns, rangeColumn) = (path.keyColumns[..<place], path.keyColumns[place])
     areGroupsGiven = path.equal.count == place
-    (hasSpans, meetsEmpty) = (path.index?.endsWithSpan == true, path.meetsEmpty)
+    (hasSpans, meetsEmpty) = (path.index?.spanPlace != nil, path.meetsEmpty)
   }
 
   /// The intervals of each group, in order.
@@ -92,6 +96,10 @@ final class OverlapSearch {
         hasNull ? others : try firstKey(of: KeyRange(lower: others, upper: group + lower), reverse: true, transaction)
       ranges.append(KeyRange(lower: first ?? group + lower, upper: group + upper))
     case .spans(let window):
+      let all = KeyRange(lower: others, upper: present + [KeyCodec.afterAll])
+      if transaction.isMindfulOfReads, try key(at: Self.fewEntries, of: all, transaction) == nil {
+        return ranges.append(all)
+      }
       var level = SpanWindow.firstBytes.lowerBound
       while SpanWindow.firstBytes.contains(level) {
         let interval = window.interval(level)
@@ -102,8 +110,7 @@ final class OverlapSearch {
           level += 1
           continue
         }
-        let rest = KeyRange(lower: range.lower, upper: present + [KeyCodec.afterAll])
-        guard let next = try firstKey(of: rest, transaction) else { return }
+        guard let next = try key(at: 0, of: KeyRange(lower: range.lower, upper: all.upper), transaction) else { return }
         guard next.count > present.count else { throw IndexEntry.damaged() }
         if let upper = range.upper, next.lexicographicallyPrecedes(upper) { ranges.append(range) }
         level = max(level + 1, next[present.count])
@@ -136,7 +143,18 @@ final class OverlapSearch {
     }
   }
 
+  /// Counts as no read.
+  private func key(at place: Int, of range: KeyRange, _ transaction: Transaction) throws(SQLError) -> [UInt8]? {
+    try sqlErrors { () throws(TransactionError) in
+      let cursor = try looker.open(range, transaction, reverse: false, isRemembered: false)
+      defer { looker.rest(isLast: false) }
+      for _ in 0...place where try !cursor.next() { return nil }
+      return unsafe Array(cursor.key)
+    }
+  }
+
   func close() {
+    looker.close()
     forward.close()
     backward.close()
   }

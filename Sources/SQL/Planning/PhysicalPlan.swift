@@ -77,6 +77,8 @@ package struct NearestOrder: Sendable {
   package var distance: TypedExpression
   /// The same, as the index takes it.
   package var item: ItemCondition
+  /// What a plain column of the same index must equal. The rows that have that value may be fewer than those around.
+  package var among: ItemCondition?
   /// Rather than more rows than these, the table is read.
   package var mostRows: Int
 }
@@ -99,7 +101,7 @@ package struct AccessPath: Sendable {
   /// In the place of all bounds; `index` is that of its first list.
   var listing: Listing?
   @Rare package var nearest: NearestOrder?
-  /// What the index's last key, a range, must overlap or touch. Columns between the equal ones and it are skipped.
+  /// What a range among the index's keys must overlap or touch. Columns between the equal ones and it are skipped.
   @Rare package var overlapped: TypedExpression?
   /// Whether it may also pass where one of the two is empty.
   package var meetsEmpty = false

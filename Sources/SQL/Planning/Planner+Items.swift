@@ -52,15 +52,17 @@ extension Planner {
 
   /// The index's rows in the order of `key`; nil if that is no distance from a value that it knows.
   func nearestPath(
-    _ scan: TableScan, _ index: IndexDescriptor, _ key: SortKey, _ conditions: [TypedExpression], _ own: SlotSet
+    _ scan: TableScan, _ index: IndexDescriptor, _ key: SortKey, _ conditions: [TypedExpression], among: ItemCondition?
   ) -> Candidate? {
+    let own = scan.slots
     guard !key.descending, !key.nullsFirst, impliedParts(of: index, scan, conditions) != nil,
       let item = items(key.expression, scan, index, own).first(where: { $0.parts.measures($0.symbol, $0.queryType) }
       )
     else { return nil }
     let total = rows(scan.table)
     var path = AccessPath(index: index)
-    path.nearest = NearestOrder(distance: key.expression, item: item, mostRows: Int(max(total / 10, Cost.leastRows)))
+    path.nearest = NearestOrder(
+      distance: key.expression, item: item, among: among, mostRows: Int(max(total / 10, Cost.leastRows)))
     // Some rows are fetched for each that is given.
     func cost(_ total: Double) -> Double { 8 * Cost.seek + total * 3 * Cost.fetch }
     return (path, TypedExpression.conjunction(conditions), cost(total), cost(total))
@@ -135,7 +137,7 @@ extension ItemClass {
 extension IndexDescriptor {
   /// The first of its keys that has networks or paths, in their order.
   var nestedPlace: Int? {
-    keys.firstIndex { ItemClass.isNested($0.type) && $0.items == nil && !$0.descending }
+    orderedKeys.firstIndex { ItemClass.isNested($0.type) && $0.items == nil && !$0.descending }
   }
 }
 

@@ -12,7 +12,8 @@ extension Planner {
   func boundedKeys(_ table: TableDescriptor, _ index: IndexDescriptor?) -> [IndexKey] {
     let primary = table.searchablePrimary?.keys ?? []
     guard let index else { return primary }
-    guard !index.refusesDuplicates, index.exclusion.isEmpty, !index.endsWithSpan else { return index.keys }
+    if let span = index.spanPlace { return Array(index.keys[...span]) }
+    guard !index.refusesDuplicates, index.exclusion.isEmpty else { return index.keys }
     return index.keys + primary.prefix { !index.has($0) }
   }
 

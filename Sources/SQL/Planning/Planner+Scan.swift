@@ -42,10 +42,10 @@ extension Planner {
       let index = scan.table.indexes[place]
       let lists = itemLists(scan, index, conditions, keys)
       if !lists.isEmpty { items.append(lists) }
-      // How many rows have a plain value is known well enough to choose.
-      if limit != nil, let key = wanted.first, lists.allSatisfy({ $0.item?.parts == .values }),
+      if limit != nil, let key = wanted.first,
+        lists.allSatisfy({ $0.item?.parts == .values && $0.item?.isOfAny == false }),
         !paths.contains(where: { mayHaveFew($0.path, own) }),
-        let found = nearestPath(scan, index, key, conditions, own)
+        let found = nearestPath(scan, index, key, conditions, among: lists.min { $0.share < $1.share }?.item)
       {
         paths.append(found)
       }
@@ -226,6 +226,7 @@ extension Planner {
       if path.isPoint { matched = 1 }
       var cost =
         hasBounds ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
+      cost *= overlapSeeks(path)
       cost += matched * (index == nil ? rowCost : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
       if hasNeighbours { cost -= max(0, matched - searched) * (Cost.fetch - Cost.neighbour * rowCost) }
       cost += matched * Cost.test * Double(tests)
@@ -385,7 +386,8 @@ extension Planner {
     let read = needed.union(condition.map { slots($0) } ?? []).intersection(SlotSet(scan.columnSlots))
     for slot in read {
       func holds(_ key: IndexKey) -> Bool { key.column == slot - scan.base + 1 }
-      guard let key = index.keys.first(where: holds) ?? scan.table.searchablePrimary?.keys.first(where: holds) else {
+      guard let key = index.orderedKeys.first(where: holds) ?? scan.table.searchablePrimary?.keys.first(where: holds)
+      else {
         return false
       }
       let column = KeyColumn(key.type)
@@ -408,7 +410,7 @@ extension IndexDescriptor {
   /// The key among whose ranges overlaps are found where the keys before it are equal: its spans, or because those of an exclusion
   /// constraint do not overlap each other.
   var overlapPlace: Int? {
-    if endsWithSpan { return keys.count - 1 }
+    if let spanPlace { return spanPlace }
     guard exclusion.last == "&&", case let key = keys[exclusion.count - 1] else { return nil }
     return TypeTable.isRange(key.type.id) && !key.descending ? exclusion.count - 1 : nil
   }

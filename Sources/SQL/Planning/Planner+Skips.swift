@@ -5,7 +5,7 @@ internal import Values
 // 1. the rows within bounds of later columns: `WHERE made > …`
 // 2. the first rows of each, where they are enough (Planner+FirstRows.swift): `SELECT shop, max(made) … GROUP BY shop`
 //
-// or both at once. Execution/SkipScanSource.swift reads them; OverlapSearch.swift skips to the ranges that an index ends with.
+// or both at once. Execution/SkipScanSource.swift reads them; OverlapSearch.swift skips to the ranges behind an index's plain columns.
 
 extension Planner {
   /// By how much a skip scan must seem better: a sample misses rare values, each of which costs its seeks.
@@ -73,7 +73,7 @@ extension Planner {
     else { return [] }
     var plain = SkipPath(keys: keys, path: AccessPath(index: index))
     plain.path.keyColumns = keys.map(\.keyColumn)
-    guard index?.exclusion.isEmpty != false, index?.endsWithSpan != true else {
+    guard index?.exclusion.isEmpty != false, index?.spanPlace == nil else {
       guard let found = withOverlap(plain, request), found.seeks < mostSeeks else { return [] }
       return [node(found, nil, request, predicate, wanted)]
     }
@@ -121,10 +121,15 @@ extension Planner {
       (found.path.overlapped, found.path.meetsEmpty) = (value, meetsEmpty)
       found.path.conditions.append(request.conditions[condition.conjunct])
       // To the room, to the range before, and to those within.
-      found.seeks = 3 * values(of: found, columns: place, request.scan)
+      found.seeks = max(3, overlapSeeks(found.path)) * values(of: found, columns: place, request.scan)
       return found
     }
     return nil
+  }
+
+  /// For each group of a search for overlaps. Among spans that is a look for each level that has any; all are read where reads count.
+  func overlapSeeks(_ path: AccessPath) -> Double {
+    path.overlapped == nil || path.index?.spanPlace == nil ? 1 : isSerializable ? 8 : 3
   }
 
   /// How many values the first columns have together, at most; infinitely many if that is not known.

@@ -15,7 +15,9 @@ enum SpanItems {
   fileprivate static let levels = 0...32
 
   static func takes(_ type: TypeID) -> Bool {
-    type.isOfDefinedRanges ? !SQLType(type).isArray : RangeType.of(type) != nil
+    guard let subtype = RangeType.of(type)?.subtype else { return false }
+    // Texts often begin alike, and would all have one item.
+    return subtype.storage != .variable || subtype == .inet || subtype == .cidr
   }
 
   /// Both ends count as within: the condition itself is exact.

@@ -182,11 +182,11 @@ import Testing
     type == "tstzrange" ? "to_timestamp(\(number))" : type == "numrange" ? "\(number) / 4.0" : "\(number)"
   }
 
-  @Test(arguments: ["int4range", "numrange", "tstzrange"], 1...6 as ClosedRange<UInt64>)
+  @Test(arguments: ["int4range", "numrange", "tstzrange"], 1...8 as ClosedRange<UInt64>)
   func rangesBesideOtherColumnsAreFound(_ type: String, _ seed: UInt64) throws {
     var random = SeededRandomness(seed: seed)
     let room = "nullif(id % 4, 3)"
-    let keys = ["(\(room)), v", "v, (\(room))", "(id % 2), (\(room)), v"][Int(seed - 1) / 2]
+    let keys = ["(\(room)), v", "v, (\(room))", "(id % 2), (\(room)), v", "(\(room)), v, id"][Int(seed - 1) / 2]
     let values = (0..<600).map { _ in Self.range(type, &random) }
     var twins = try Twins(type, index: "USING gist (\(keys))", values, seed: seed)
     for round in 0..<80 {
@@ -213,7 +213,6 @@ import Testing
       ("float4", ["-3", "0", "0.1", "0.3", "9", "'NaN'"]), ("time", ["'00:00'", "'08:00'", "'08:00:01'", "'24:00'"]),
       ("interval", ["'-9000000 years'", "'-1 day'", "'0'", "'24 h'", "'1 day'", "'1 mon'", "'9000000 years'"]),
       ("inet", ["'0.0.0.0'", "'10.0.0.0/8'", "'10.0.0.1'", "'10.9.0.0'", "'::1'", "'::2'", "'ff::'"]),
-      ("text", ["''", "'a'", "'abcdefgh'", "'abcdefghi'", "'abcdefghz'", "'b'", "'é'"]),
     ], ["v", "(id % 2), v"])
   func rangesOfOwnTypesAreFound(_ kind: (subtype: String, ascending: [String]), _ keys: String) throws {
     var random = SeededRandomness(seed: 1)
@@ -258,12 +257,39 @@ import Testing
     }
   }
 
-  @Test func aTenantsNearestComeFirst() throws {
-    let values = (0..<3000).map { "point(\($0 % 50), \($0 / 50))" }
-    var twins = try Twins("point", index: "USING gist ((id % 2), v)", values, seed: 1)
-    let query = "SELECT v <-> '(7, 7)' FROM $ WHERE id % 2 = 0 ORDER BY 1 LIMIT 3"
-    twins.compare(query, seed: 1)
-    #expect(twins.session.lines("EXPLAIN " + query.replacing("$", with: "found")).contains { $0.contains("Order By") })
+  /// Tenants of no, few and many rows; some rows have no place.
+  @Test(arguments: [1, 2] as [UInt64]) func theNearestOfAnyTenantAreFound(_ seed: UInt64) throws {
+    let values = (0..<3000).map { $0 % 97 == 0 ? "NULL" : "point(\($0 % 50), \($0 / 50))" }
+    let tenant = "CASE WHEN id % 300 = 0 THEN 1 WHEN id > 2900 THEN 2 WHEN id > 2400 THEN 3 ELSE 4 END"
+    var twins = try Twins(
+      "point, tenant int GENERATED ALWAYS AS (\(tenant)) STORED", index: "USING gist (tenant, v)", values, seed: seed)
+    for given in ["0", "1", "2", "3", "4", "NULL::int", "5000000001"] {
+      for skipped in [0, 8, 95, 495] {
+        let query = """
+          SELECT v <-> '(7, 7)' FROM $ WHERE tenant = (SELECT \(given)) ORDER BY 1 OFFSET (SELECT \(skipped)) LIMIT 4
+          """
+        twins.compare(query, seed: seed)
+      }
+      let first = "SELECT v <-> '(7, 7)' FROM $ WHERE tenant = (SELECT \(given)) ORDER BY 1 LIMIT 4"
+      twins.compare(first, seed: seed)
+      #expect(
+        twins.session.lines("EXPLAIN " + first.replacing("$", with: "found")).contains { $0.contains("Order By") })
+    }
+  }
+
+  /// A span cannot be decoded, nor what is behind it.
+  @Test func columnsBehindARangeComeFromTheRow() throws {
+    let values = (0..<600).map { "int4range(\($0), \($0 + 3))" }
+    var twins = try Twins(
+      "int4range, room int GENERATED ALWAYS AS (id % 200) STORED, n int GENERATED ALWAYS AS (-id) STORED",
+      index: "USING gist (room, v, n, id)", values, seed: 1)
+    for rest in ["room = 1", "room IN (1, 2) AND n < -300", "room < 2 AND id > 9", "room = 1 AND v @> 202"] {
+      for columns in ["id", "n", "room, id"] {
+        twins.compare("SELECT \(columns) FROM $ WHERE \(rest) ORDER BY room, n + 0", seed: 1)
+        twins.compare("SELECT \(columns) FROM $ WHERE \(rest) ORDER BY room, id + 0", seed: 1)
+      }
+    }
+    #expect(twins.helped >= 20)
   }
 
   /// Also in whatever room, and with an exclusion constraint's index.
