@@ -12,9 +12,10 @@ import Testing
     KeyRange(lower: key(numbers.lowerBound), upper: key(numbers.upperBound))
   }
 
-  private func makeDriver() throws -> EngineDriver {
+  private func makeDriver(blockSizeBytes: Int = 256) throws -> EngineDriver {
     var options = EngineDriver.smallOptions(memtableSizeBytes: 4 << 20)
     (options.tables.tableSizeBytes, options.tables.indexBlockSizeBytes) = (1 << 20, 4 << 10)
+    options.tables.blockSizeBytes = blockSizeBytes
     return try EngineDriver(seed: 1, spread: 1, options: options)
   }
 
@@ -32,10 +33,11 @@ import Testing
   }
   private let batch = RowBatch()
 
-  /// A cursor that has ended on a large value moves on to ranges that have it.
-  @Test(arguments: 1...6 as ClosedRange<UInt64>) func valuesWithinTheRangeAreWhole(_ seed: UInt64) throws {
+  /// A cursor that has ended on a large value moves on to ranges that have it. The larger blocks have several values.
+  @Test(arguments: 1...6 as ClosedRange<UInt64>, [256, 60_000])
+  func valuesWithinTheRangeAreWhole(_ seed: UInt64, _ blockSizeBytes: Int) throws {
     var random = SeededRandomness(seed: seed)
-    let engine = try makeDriver().engine
+    let engine = try makeDriver(blockSizeBytes: blockSizeBytes).engine
     _ = engine.retainVisible()
     var states = [[[UInt8]?](repeating: nil, count: Self.keys)]
     for version in 1...4 {
