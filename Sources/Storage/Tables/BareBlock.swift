@@ -45,6 +45,7 @@ extension Table {
   /// Leaves a data block that was just read in the cache bare, if it is large.
   @inline(__always)
   func keepBare(_ pin: borrowing BlockPin, _ handle: BlockHandle) {
+    // A read gives a block, or throws.
     if unsafe pin.block.unsafelyUnwrapped.pointee.sizeBytes >= Self.leastBaredSizeBytes { cacheBare(pin, handle) }
   }
 

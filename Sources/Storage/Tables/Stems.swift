@@ -60,7 +60,7 @@ extension [StemInterval] {
 /// The stems of a table's entries, as its properties have them.
 struct StemList {
   private static let tag: UInt8 = 4
-  /// Keys of so many kinds are not SQL's, and would make every run meet every range.
+  /// Bounds the memory of an open table: keys that are not SQL's may each have a stem of their own.
   private static let mostStems = 2048
 
   private var stems: [UInt64] = []

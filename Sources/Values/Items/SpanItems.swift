@@ -7,8 +7,8 @@ package import Syntax
 //
 // A range is of the first level L for which its ends are less than 4^L apart. What overlaps [a, b] on that level therefore begins
 // in (a − 4^L, b]: one interval of entries for each level, and few of them are in it for nothing. A multirange has the items
-// of its ranges. A numeric counts as its place among coordinates (ShapeItems.swift), and so does a float; what is
-// neither of those nor kept as an integer, as the first 8 bytes of its key.
+// of its ranges. A numeric counts as its place among coordinates (ShapeItems.swift), and so does a float; an interval
+// as its microseconds; what else is not kept as an integer, as the first 8 bytes of its key.
 
 enum SpanItems {
   private static let empty: [UInt8] = [0]

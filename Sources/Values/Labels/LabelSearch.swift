@@ -94,8 +94,8 @@ indirect enum LabelSearch {
     return try kept.search.matches(path)
   }
 
+  /// `@unchecked Sendable`: the search, and the text that its words borrow, are written by the initialiser and only read from then on.
   private final class Kept: @unchecked Sendable {
-    // Unchecked: nothing changes it, or the text that its words borrow.
     private let text: Arena
     let search: LabelSearch
     let sizeBytes: Int
