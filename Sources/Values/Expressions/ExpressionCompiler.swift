@@ -136,6 +136,8 @@ struct ExpressionCompiler {
     default:
       let dst = try register()
       try compute(e, into: dst)
+      // Its parts are done with. So the items of a long list take a register each, and arguments come to lie side by side.
+      freeRegister = Int(dst) + 1
       return operand(dst)
     }
   }

@@ -178,16 +178,8 @@ extension FunctionRegistry {
     infix("<@", .anyarray, .anyarray, .bool, commutator: "@>") { (a, _) throws(SQLError) in
       Value(try ArrayLibrary.contains(a[1], a[0]))
     }
-    infix("&&", .anyarray, .anyarray, .bool, commutator: "&&") { (a, c) throws(SQLError) in
-      let (x, y) = (try ArrayView(a[0].bytes), try ArrayView(a[1].bytes))
-      guard let order = ValueOrder(x.element) else { return Value(false) }
-      let others = try y.values
-      var meter = StopMeter()
-      for item in try x.values where !item.isNull {
-        try meter.spend(4 * others.count)
-        if others.contains(where: { !$0.isNull && order.equal(item, $0) }) { return Value(true) }
-      }
-      return Value(false)
+    infix("&&", .anyarray, .anyarray, .bool, commutator: "&&") { (a, _) throws(SQLError) in
+      Value(try ArrayLibrary.overlaps(a[0], a[1]))
     }
   }
 }
@@ -296,20 +288,18 @@ enum ArrayLibrary {
   }
 
   static func contains(_ a: Value, _ b: Value) throws(SQLError) -> Bool {
-    let (x, y) = (try ArrayView(a.bytes), try ArrayView(b.bytes))
-    guard let order = ValueOrder(x.element) else { return false }
-    var meter = StopMeter()
-    sought: for place in 0..<y.count {
-      let item = try y.value(place)
-      if item.isNull { return false }
-      try meter.spend(4 * x.count)
-      for other in 0..<x.count {
-        let value = try x.value(other)
-        if !value.isNull, order.equal(value, item) { continue sought }
-      }
-      return false
-    }
+    let sought = try ArrayView(b.bytes)
+    guard var search = ElementSearch(try ArrayView(a.bytes)) else { return false }
+    for place in 0..<sought.count where try !search.has(sought.value(place)) { return false }
     return true
+  }
+
+  static func overlaps(_ a: Value, _ b: Value) throws(SQLError) -> Bool {
+    let (x, y) = (try ArrayView(a.bytes), try ArrayView(b.bytes))
+    let (sought, among) = x.count <= y.count ? (x, y) : (y, x)
+    guard var search = ElementSearch(among) else { return false }
+    for place in 0..<sought.count where try search.has(sought.value(place)) { return true }
+    return false
   }
 
   static func fill(_ a: Arguments, _ element: TypeID, hasBounds: Bool, _ arena: Arena) throws(SQLError) -> Value {

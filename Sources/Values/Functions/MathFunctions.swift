@@ -160,13 +160,14 @@ extension FunctionRegistry {
       let n = a[0].int
       guard n >= 0 else { throw SQLError(.numericOutOfRange, "factorial of a negative number is undefined") }
       guard n <= 32_177 else { throw NumericVariable.overflow() }
-      var result = NumericVariable.one
-      var meter = StopMeter()
-      for factor in stride(from: 2, through: n, by: 1) {
-        try meter.spend(result.digits.count)
-        result = try NumericVariable.multiply(result, NumericVariable(factor), scale: 0)
+      // By halves, so that most products are of short numbers.
+      func product(_ factors: ClosedRange<Int64>) throws(SQLError) -> NumericVariable {
+        if factors.count <= 4 { return NumericVariable(factors.reduce(1, *)) }
+        let middle = (factors.lowerBound + factors.upperBound) / 2
+        return try NumericVariable.multiply(
+          product(factors.lowerBound...middle), product(middle + 1...factors.upperBound), scale: 0)
       }
-      return try Numeric.checked(result, c.arena)
+      return try Numeric.checked(product(1...max(n, 1)), c.arena)
     }
   }
 }

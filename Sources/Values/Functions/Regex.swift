@@ -155,6 +155,7 @@ final class Regex: Sendable {
     var looks: [Regex] = []
     /// Nodes so far: repetitions of nothing take no instructions, but time.
     private var emitted = 0
+    private var alternationDepth = 0
     /// The next free place to save; nil where all states are tried at once, and no loop can go on for ever.
     var marks: Int?
     init(flags: RegexFlags, marks: Int?) { (self.flags, self.marks) = (flags, marks) }
@@ -174,7 +175,11 @@ final class Regex: Sendable {
           program.append(.set(sets.count - 1))
         }
       case .concatenation(let parts): for part in parts { try emit(part) }
-      case .alternation(let parts):
+      case .alternation(let written):
+        // Who tries one way after the other needs them in their order. Each level copies all that is within it.
+        let parts = marks == nil && alternationDepth < 8 ? Node.sharingBeginnings(written) : written
+        alternationDepth += 1
+        defer { alternationDepth -= 1 }
         var ends: [Int] = []
         for (index, part) in parts.enumerated() {
           guard index + 1 < parts.count else {

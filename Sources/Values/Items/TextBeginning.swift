@@ -57,7 +57,7 @@ package enum TextBeginning: Sendable {
   }
 
   private static func anchored(_ node: Regex.Node, hasLines: Bool) -> [UInt8] {
-    var (literal, isAnchored) = ("", false)
+    var (literal, isAnchored) = ([UnicodeScalar](), false)
     /// Whether what follows the node may add to it.
     func walk(_ node: Regex.Node) -> Bool {
       guard !StackGuard.isLow else { return false }
@@ -65,17 +65,28 @@ package enum TextBeginning: Sendable {
       case .empty: return true
       case .group(let inner, _): return walk(inner)
       case .concatenation(let parts): return parts.allSatisfy(walk)
+      case .alternation(let parts):
+        // What all of them begin with.
+        let (before, wasAnchored) = (literal, isAnchored)
+        var common: [UnicodeScalar]?
+        for part in parts where common?.count != before.count {
+          (literal, isAnchored) = (before, wasAnchored)
+          _ = walk(part)
+          common = zip(common ?? literal, literal).prefix { $0 == $1 }.map(\.0)
+        }
+        literal = common ?? before
+        return false
       case .assertion(let kind):
         if kind == .textStart || kind == .lineStart && !hasLines { isAnchored = true }
         return true
       case .set(let set):
         guard isAnchored, let scalar = set.literal, !set.foldsCase || hasNoCase(scalar.value) else { return false }
-        literal.unicodeScalars.append(scalar)
+        literal.append(scalar)
         return true
       default: return false
       }
     }
     _ = walk(node)
-    return Array(literal.utf8)
+    return literal.flatMap(\.utf8)
   }
 }

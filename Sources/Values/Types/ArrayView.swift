@@ -66,6 +66,16 @@ package struct ArrayView {
     }
   }
 
+  /// Whether an element is this number, where they are integers without nulls, which are compared as they lie; else nil.
+  func hasNumber(_ number: Value) -> Bool? {
+    guard bitmap == 0, number.kind == .int else { return nil }
+    switch storage {
+    case .int32: return (0..<count).contains { Int64(bytes.load(body &+ 4 &* $0, as: Int32.self)) == number.int }
+    case .int64: return (0..<count).contains { bytes.load(body &+ 8 &* $0, as: Int64.self) == number.int }
+    default: return nil
+    }
+  }
+
   private func variable(_ index: Int) throws(SQLError) -> Bytes {
     let data = body + 4 * count
     let end = Int(bytes.load(body + 4 * index, as: UInt32.self))

@@ -214,49 +214,54 @@ struct NumericVariable: Sendable {
     var result = NumericVariable()
     result.displayScale = scale
     if a.isZero || b.isZero { return result }
-    let (long, short) = a.digits.count >= b.digits.count ? (a.digits, b.digits) : (b.digits, a.digits)
-    var sums = [UInt32](repeating: 0, count: long.count + short.count)
-    var room = productsInSum
+    // Two digits at a time: a quarter of the products.
+    let (x, y) = (pairs(a.digits), pairs(b.digits))
+    let (long, short) = x.count >= y.count ? (x, y) : (y, x)
+    var sums = [UInt64](repeating: 0, count: long.count + short.count)
     var meter = StopMeter()
-    for (place, digit) in short.enumerated() where digit != 0 {
+    for (place, pair) in short.enumerated() {
       try meter.spend(long.count)
-      if room == 0 {
-        carry(&sums)
-        room = productsInSum
-      }
-      room -= 1
-      add(long, times: UInt32(truncatingIfNeeded: digit), to: &sums, at: place + 1)
+      if place % productsInSum == productsInSum - 1 { carry(&sums) }
+      add(long, times: pair, to: &sums, at: place + 1)
     }
     carry(&sums)
-    result.digits = sums.map { Int16(truncatingIfNeeded: $0) }
-    result.weight = a.weight + b.weight + 1
+    result.digits = Array(repeating: 0, count: 2 * sums.count)
+    for (place, sum) in sums.enumerated() {
+      (result.digits[2 * place], result.digits[2 * place + 1]) = (Int16(sum / UInt64(base)), Int16(sum % UInt64(base)))
+    }
+    result.weight = a.weight + b.weight + 1 + a.digits.count % 2 + b.digits.count % 2
     result.isNegative = a.isNegative != b.isNegative
     result.round(to: scale)
     return result
   }
 
-  /// A product of two digits is below 10^8, so that many of them fit into a sum, beside a digit and what is carried to it.
-  private static let productsInSum = 42
+  /// The digits in base 10^8, behind a zero where their number is odd.
+  private static func pairs(_ digits: [Int16]) -> [UInt32] {
+    stride(from: 1 - digits.count % 2, to: digits.count, by: 2).map {
+      ($0 == 0 ? 0 : UInt32(digits[$0 - 1]) * UInt32(base)) + UInt32(digits[$0])
+    }
+  }
 
-  /// Adds `x` times the digits to the sums from `place` on: the loop in which long numbers are multiplied.
-  private static func add(_ digits: [Int16], times x: UInt32, to sums: inout [UInt32], at place: Int) {
-    precondition(place + digits.count <= sums.count)
-    unsafe digits.withUnsafeBufferPointer { digits in
+  /// A product of two pairs is below 10^16, so that many of them fit into a sum, beside a pair and what is carried to it.
+  private static let productsInSum = 1800
+
+  /// Adds `x` times the pairs to the sums from `place` on: the loop in which long numbers are multiplied.
+  private static func add(_ pairs: [UInt32], times x: UInt32, to sums: inout [UInt64], at place: Int) {
+    precondition(place + pairs.count <= sums.count)
+    unsafe pairs.withUnsafeBufferPointer { pairs in
       unsafe sums.withUnsafeMutableBufferPointer { sums in
-        for index in digits.indices {
-          unsafe sums[place &+ index] &+= x &* UInt32(truncatingIfNeeded: digits[index])
-        }
+        for index in pairs.indices { unsafe sums[place &+ index] &+= UInt64(x) &* UInt64(pairs[index]) }
       }
     }
   }
 
-  /// Makes digits of sums.
-  private static func carry(_ sums: inout [UInt32]) {
-    var carry: UInt32 = 0
+  /// Makes pairs of sums.
+  private static func carry(_ sums: inout [UInt64]) {
+    var carry: UInt64 = 0
     for index in sums.indices.reversed() {
       let sum = sums[index] &+ carry
-      carry = sum / UInt32(base)
-      sums[index] = sum &- carry &* UInt32(base)
+      carry = sum / UInt64(base * base)
+      sums[index] = sum &- carry &* UInt64(base * base)
     }
   }
 

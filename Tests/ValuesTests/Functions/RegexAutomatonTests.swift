@@ -39,6 +39,29 @@ import Values
     }
   }
 
+  /// Alternatives that begin with an empty group share nothing.
+  @Test func listsOfWordsFindWhatTheirWordsFind() throws {
+    let seed = Dice.seed(19)
+    var dice = Dice(seed: seed)
+    for _ in 0..<120 {
+      let e = Evaluator()
+      let words = (0..<dice.pick([8, 20, 90])).map { _ in
+        (0..<dice.pick([1, 3, 4, 6])).map { _ in dice.pick(["a", "a", "b", "b", "é", "A"]) }.joined()
+          + dice.pick(["", "", "", "", "+", "*?", "\\y", "."])
+      }
+      let (flags, end) = (dice.pick(["", "i"]), dice.pick(["", "", "$", "(b*)"]))
+      for _ in 0..<12 {
+        let text = (0..<dice.below(14)).map { _ in dice.pick(["a", "a", "b", "A", "é", "É", " "]) }.joined()
+        let answers = try [words, words.map { "(?:)" + $0 }].map { words in
+          let pattern = "(\(words.joined(separator: "|")))\(end)"
+          return try e.call(
+            "regexp_replace", e.literal(text), e.literal(pattern), e.literal("<\\1,\\&>"), e.literal("g" + flags))
+        }
+        #expect(answers[0] == answers[1], "seed \(seed): \(words) \(end) with '\(flags)' in \(text)")
+      }
+    }
+  }
+
   /// The first has 2^15 states, the second more classes of characters than there is room for.
   @Test func anAutomatonThatIsFullLeavesItToTheSimulation() throws {
     var dice = Dice(seed: Dice.seed(18))
