@@ -83,19 +83,21 @@ extension Binder {
   /// Puts window functions over `input`: each window is a node, each call a slot.
   func windows(_ input: LogicalPlan, _ parts: inout SelectParts) throws(SQLError) -> LogicalPlan {
     var items: [[WindowNode.Item]] = Array(repeating: [], count: parts.windows.count)
+    var places = Array(repeating: ExpressionPlaces(), count: items.count)
     func rewrite(_ expression: TypedExpression) -> TypedExpression {
       guard case .window(let call) = expression.node else { return expression.mapChildren(rewrite) }
-      if let same = items[call.window].first(where: {
-        TypedExpression(.window($0.call), expression.type).isSameWindow(as: call)
-      }) {
-        return .column(same.slot, expression.type, at: expression.position)
+      let print = ExpressionPlaces.Fingerprint(expression)
+      let same = places[call.window].first(for: print) {
+        TypedExpression(.window(items[call.window][$0].call), expression.type).isSame(as: expression)
       }
+      if let same { return .column(items[call.window][same].slot, expression.type, at: expression.position) }
       let slot = newSlot(expression.type)
+      places[call.window].add(items[call.window].count, for: print)
       items[call.window].append(WindowNode.Item(call: call, slot: slot))
       return .column(slot, expression.type, at: expression.position)
     }
     for index in parts.outputs.indices {
-      try meter.spend(items.reduce(16) { $0 + 8 * $1.count })
+      try meter.spend(16)
       parts.outputs[index].expression = rewrite(parts.outputs[index].expression)
     }
     for index in parts.order.indices { parts.order[index].expression = rewrite(parts.order[index].expression) }
@@ -118,8 +120,13 @@ extension Binder {
         input: .oneRow, partition: window.partition.map(steady), order: window.order, frame: window.frame, items: items)
       for place in node.order.indices { node.order[place].expression = steady(node.order[place].expression) }
       node.frame = try withEnds(window.frame, along: node.order)
-      let alike = sorts.firstIndex { $0[0].hasKeys(of: node) }.map { sorts.remove(at: $0) }
-      sorts.append((alike ?? []) + [node])
+      var alike = sorts.firstIndex { $0[0].hasKeys(of: node) }.map { sorts.remove(at: $0) } ?? []
+      if let last = alike.indices.last, alike[last].canTake(node) {
+        alike[last].items += items
+      } else {
+        alike.append(node)
+      }
+      sorts.append(alike)
     }
     var plan = drawn.isEmpty ? input : .project(input, drawn)
     for var node in sorts.joined() {
@@ -130,18 +137,11 @@ extension Binder {
   }
 }
 
-extension TypedExpression {
-  fileprivate func isSameWindow(as other: WindowCall) -> Bool {
-    guard case .window(let mine) = node, mine.window == other.window, mine.arguments.count == other.arguments.count,
-      (mine.filter == nil) == (other.filter == nil)
-    else { return false }
-    switch (mine.function, other.function) {
-    case (.aggregate(let f), .aggregate(let g)) where f === g: break
-    case (.ranking(let f), .ranking(let g)) where f == g: break
-    default: return false
-    }
-    if let a = mine.filter, let b = other.filter, !a.isSame(as: b) { return false }
-    return zip(mine.arguments, other.arguments).allSatisfy { $0.isSame(as: $1) }
+extension WindowNode {
+  /// Whether a window with the same keys may be computed in the same node. One that numbers its rows stays by itself, since a
+  /// filter on those numbers may end it early.
+  fileprivate func canTake(_ other: WindowNode) -> Bool {
+    frame.isSame(as: other.frame) && [items, other.items].joined().allSatisfy { $0.counting == nil }
   }
 }
 
@@ -152,7 +152,8 @@ private final class GroupingRewriter {
   let keys: [GroupKey]
   /// The columns of the input that can be used as they are.
   let keySlots: SlotSet
-  var aggregates: [AggregateItem]
+  private(set) var aggregates: [AggregateItem]
+  private var aggregatePlaces = ExpressionPlaces()
   var groupings: [(keys: [Int], slot: FrameSlot)] = []
   /// The words of subqueries; empty where no key has one.
   private let written: [Int: Syntax.Query]
@@ -223,7 +224,7 @@ private final class GroupingRewriter {
   }
 
   func rewrite(_ expression: TypedExpression) throws(SQLError) -> TypedExpression {
-    try binder.meter.spend(8 * (1 + keys.count + aggregates.count))
+    try binder.meter.spend(8 * (1 + keys.count))
     if expression.constantValue == nil,
       let key = keys.first(where: { $0.expression.isSame(as: expression, subqueries: areAlike) })
     {
@@ -231,12 +232,13 @@ private final class GroupingRewriter {
     }
     switch expression.node {
     case .aggregate(let call):
-      if let same = aggregates.first(where: {
-        TypedExpression(.aggregate($0.call), expression.type).isSame(as: expression)
-      }), !expression.callsVolatile {
-        return .column(same.slot, expression.type, at: expression.position)
+      let print = ExpressionPlaces.Fingerprint(expression)
+      let same = aggregatePlaces.first(for: print) {
+        TypedExpression(.aggregate(aggregates[$0].call), expression.type).isSame(as: expression)
       }
+      if let same { return .column(aggregates[same].slot, expression.type, at: expression.position) }
       let slot = binder.newSlot(expression.type)
+      if !expression.callsVolatile { aggregatePlaces.add(aggregates.count, for: print) }
       aggregates.append(AggregateItem(call: call, slot: slot))
       return .column(slot, expression.type, at: expression.position)
     case .row(let arguments, _) where expression.type == Binder.groupingMarker:

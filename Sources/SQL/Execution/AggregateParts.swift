@@ -80,11 +80,20 @@ extension AggregateCall {
       && orderBy[0].descending == other.orderBy[0].descending && isGivenRows(of: other)
   }
 
+  /// What decides the rows that it is given.
+  var givenRows: [TypedExpression] { aggregatedArguments + [filter ?? .bool(true)] }
+
   private func isGivenRows(of other: AggregateCall) -> Bool {
-    let mine = aggregatedArguments + [filter ?? .bool(true)]
-    return mine.elementsEqual(other.aggregatedArguments + [other.filter ?? .bool(true)]) {
-      $0.isSame(as: $1) && !$0.callsVolatile
-    }
+    givenRows.elementsEqual(other.givenRows) { $0.isSame(as: $1) && !$0.callsVolatile }
+  }
+
+  /// `max(CASE WHEN c THEN x END)`, as pivots are written, is `max(x) FILTER (WHERE c)` to a function that passes over nulls.
+  fileprivate var withCaseAsFilter: AggregateCall {
+    guard function.isStrict, filter == nil, orderBy.isEmpty, arguments.count == 1,
+      case .cases(nil, let arms, let otherwise) = arguments[0].node, arms.count == 1,
+      otherwise.map({ $0.constantValue == .null }) ?? true, !arms[0].condition.callsUsersFunction
+    else { return self }
+    return AggregateCall(function, [arms[0].result], isDistinct: isDistinct, filter: arms[0].condition)
   }
 }
 
@@ -105,7 +114,7 @@ final class AggregateRunner {
   let valuesOffset: Int?
 
   init(_ item: AggregateItem, _ state: ExecutionState, stateOffset: Int, valuesOffset: Int? = nil) throws(SQLError) {
-    let call = item.call
+    let call = item.call.withCaseAsFilter
     function = call.function
     arguments = try state.compile(call.aggregatedArguments)
     filter = try call.filter.map { (f) throws(SQLError) in try state.compile(condition: f) }

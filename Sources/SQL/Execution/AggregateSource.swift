@@ -69,12 +69,15 @@ final class AggregateSource: EvaluatingSource {
     var runners: [AggregateRunner] = []
     var adding: [AggregateRunner] = []
     var offset = 0
+    var places = ExpressionPlaces()
     for (index, item) in node.aggregates.enumerated() {
-      if let same = node.aggregates[..<index].firstIndex(where: { $0.call.sharesState(with: item.call) }) {
+      let rows = ExpressionPlaces.Fingerprint(item.call.givenRows)
+      defer { if index + 1 < node.aggregates.count { places.add(index, for: rows) } }
+      if let same = places.first(for: rows, where: { node.aggregates[$0].call.sharesState(with: item.call) }) {
         runners.append(try AggregateRunner(item, state, stateOffset: runners[same].stateOffset))
         continue
       }
-      let sorter = node.aggregates[..<index].firstIndex { $0.call.sharesValues(with: item.call) }
+      let sorter = places.first(for: rows) { node.aggregates[$0].call.sharesValues(with: item.call) }
       runners.append(
         try AggregateRunner(item, state, stateOffset: offset, valuesOffset: sorter.map { runners[$0].stateOffset }))
       if sorter == nil { adding.append(runners[index]) }

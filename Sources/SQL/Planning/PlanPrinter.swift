@@ -483,8 +483,8 @@ struct ExpressionPrinter {
     case .inList(let subject, let items, _, let negated):
       if let array = array(items) { return "(\(text(subject)) \(negated ? "<> ALL" : "= ANY") (\(array)))" }
       return "(\(text(subject)) \(negated ? "NOT IN" : "IN") (\(list(items))))"
-    case .quantified(let subject, let array, _, let all):
-      return "(\(text(subject)) = \(all ? "ALL" : "ANY") (\(text(array))))"
+    case .quantified(let subject, let array, let function, let all):
+      return "(\(text(subject)) \(function.symbol ?? "=") \(all ? "ALL" : "ANY") (\(text(array))))"
     case .cast(let inner, let method):
       if case .relabel = method { return text(inner) }
       return "(\(text(inner)))::\(expression.type.description)"

@@ -10,7 +10,7 @@ internal import Values
 
 extension Planner {
   private static let mostArmsTested = 8
-  private static let mostArms = 1000
+  private static let mostArms = 5000
   private static let mostConditionsTried = 4
   /// What planning an arm takes: many are tried only where the other way costs more than that.
   private static let armCost = 300.0

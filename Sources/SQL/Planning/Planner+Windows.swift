@@ -125,7 +125,7 @@ extension Planner {
 
   /// `rank() OVER (ORDER BY …) <= 10`: how many rows, with the peers of the last, decide all that the filters let through.
   private func enoughWithPeers(_ window: WindowNode, _ filters: [TypedExpression]) -> Int64? {
-    guard window.partition.isEmpty, !window.order.isEmpty, let reach = WindowReach(window),
+    guard !filters.isEmpty, window.partition.isEmpty, !window.order.isEmpty, let reach = WindowReach(window),
       !(reach.usesFrame && window.frame.endFollows), case let ahead = reach.rowsAhead,
       LogicalPlan.window(window).isRepeatable
     else { return nil }

@@ -32,6 +32,7 @@ final class SampledTable {
   private lazy var values = ValueBuffer(base + table.columns.count)
   private lazy var arena = Arena(initialBytes: 256)
   private var trials: [Trial] = []
+  private var trialPlaces = ExpressionPlaces()
 
   /// Fewer rows say nothing of others.
   static let leastRows = 20
@@ -113,8 +114,9 @@ final class SampledTable {
 
   /// The place of the predicate's trial; nil if it cannot be tried.
   private func trial(of predicate: TypedExpression) -> Int? {
+    let print = ExpressionPlaces.Fingerprint(predicate)
+    if let known = trialPlaces.first(for: print, where: { trials[$0].predicate.isSame(as: predicate) }) { return known }
     guard canTry(predicate) else { return nil }
-    if let known = trials.firstIndex(where: { $0.predicate.isSame(as: predicate) }) { return known }
     if let rows = byColumn(predicate) ?? byWords(predicate) {
       trials.append(Trial(predicate: predicate, holds: rows))
     } else {
@@ -122,6 +124,7 @@ final class SampledTable {
       let decoder = RowDecoder(table.layout, columns: predicate.columnsUsed.map { $0 - base }.sorted())
       trials.append(Trial(predicate: predicate, program: (test, decoder), tried: failing(predicate)))
     }
+    trialPlaces.add(trials.count - 1, for: print)
     return trials.count - 1
   }
 
@@ -232,11 +235,17 @@ final class SampledTable {
     }
   }
 
-  /// Of a constant that is not null.
+  /// Of what is the same for all rows, like `now() - interval '1 day'`, and neither null nor an error.
   private func value(_ constant: TypedExpression, like subject: TypedExpression) -> Value? {
-    guard let datum = constant.constantValue, !datum.isNull, ValueOrder(constant.type.id) == ValueOrder(subject.type.id)
+    guard ValueOrder(constant.type.id) == ValueOrder(subject.type.id) else { return nil }
+    if let datum = constant.constantValue { return datum.isNull ? nil : datum.value(in: arena) }
+    guard subject.withoutRelabel.isColumn, !constant.contains(\.isColumn),
+      let program = try? CompiledExpression(constant)
     else { return nil }
-    return datum.value(in: arena)
+    var context = makeContext()
+    return withExtendedLifetime(program) {
+      (try? program.value(values.frame, &context)).flatMap { $0.isNull ? nil : $0.copied(into: arena) }
+    }
   }
 
   func column(_ subject: TypedExpression) -> SampleColumn? {

@@ -55,7 +55,7 @@ extension Activation {
     var next: NameLevel? = piece.level
     func shape(_ record: Int) -> RecordShape? { record < shapes.count ? shapes[record] : nil }
     while let level = next {
-      let known = level.variables.filter { words.contains($0.key) }
+      let known = level.variables(named: words)
       for (name, variable) in known where !seen.contains(name) {
         switch variable.place {
         case .slot(let slot): names.add(name, slot: slot, variable.type)
@@ -67,7 +67,7 @@ extension Activation {
           }
         }
       }
-      seen.formUnion(known.keys)
+      seen.formUnion(known.lazy.map(\.name))
       if let label = level.label, words.contains(label), seen.insert(label).inserted {
         var scalars: [(name: String, slot: Int, type: SQLType)] = []
         for (name, variable) in known {

@@ -89,6 +89,11 @@ final class NameLevel {
 
   func add(_ variable: Variable, as name: String? = nil) { variables[name ?? variable.name] = variable }
 
+  /// Those that have one of the names: a few words are looked up among what may be many variables.
+  func variables(named words: Set<String>) -> [(name: String, variable: Variable)] {
+    words.compactMap { word in variables[word].map { (word, $0) } }
+  }
+
   /// Without what is added later, here or around.
   func copy() -> NameLevel {
     let copy = NameLevel(parent?.copy(), label: label)
@@ -235,7 +240,7 @@ final class Piece {
   private(set) lazy var slots: [Int] = {
     var slots = fragment.words.compactMap { $0.hasPrefix("$") ? Int($0.dropFirst()).map { $0 - 1 } : nil }
     for level in sequence(first: level, next: \.parent) {
-      for (name, variable) in level.variables where fragment.words.contains(name) {
+      for (_, variable) in level.variables(named: fragment.words) {
         if case .slot(let slot) = variable.place { slots.append(slot) }
       }
     }
@@ -251,7 +256,7 @@ final class Piece {
     var records: [Int] = []
     var next: NameLevel? = level
     while let current = next {
-      for (name, variable) in current.variables where fragment.words.contains(name) {
+      for (_, variable) in current.variables(named: fragment.words) {
         if case .record(let number) = variable.place { records.append(number) }
       }
       next = current.parent
