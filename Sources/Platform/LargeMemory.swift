@@ -32,6 +32,17 @@ package enum LargeMemory {
     unsafe map(count, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE)
   }
 
+  /// So many zeros, which take no memory and stay for ever; nil where the system has no addresses to spare.
+  package static func zeros(_ count: Int) -> UnsafeRawPointer? {
+    guard count <= mostZeros else { return nil }
+    return unsafe UnsafeRawPointer(bitPattern: zerosAddress)
+  }
+  private static let mostZeros = 1 << 30
+  private static let zerosAddress: UInt = {
+    let memory = unsafe mmap(nil, mostZeros, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)
+    return unsafe memory == MAP_FAILED ? 0 : UInt(bitPattern: memory)
+  }()
+
   private static func map(_ count: Int, _ flags: Int32) -> UnsafeMutableRawPointer {
     let memory = unsafe mmap(nil, count, PROT_READ | PROT_WRITE, flags, -1, 0)
     guard let memory = unsafe memory, unsafe memory != MAP_FAILED else { fatalError("out of memory: \(count) bytes") }

@@ -56,3 +56,9 @@ BEGIN; INSERT INTO reaction SELECT -id, essay, stars FROM reaction WHERE id <= 5
 
 -- 19 statistics
 ANALYZE essay;
+
+-- 20 the sizes of long columns
+SELECT sum(octet_length(body)), count(picture) FROM essay WHERE body <> '';
+
+-- 21 a MERGE that changes few of the rows that it finds
+BEGIN; MERGE INTO essay USING generate_series(1, 5000) g ON id = g WHEN MATCHED AND state = 'draft' THEN UPDATE SET score = 0; ROLLBACK;

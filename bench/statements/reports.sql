@@ -232,3 +232,14 @@ SELECT count(*) FROM visit WHERE shop = 1 OR (guest, nullif(shop, 2)) IN (SELECT
 -- 62 ranges that overlap
 SELECT count(*) FROM visit a JOIN visit b ON tsrange(a.made, a.made + '1 hour') && tsrange(b.made, b.made + '1 hour')
 WHERE a.id <= 2000 AND b.id <= 2000;
+
+-- 63 a pivot of 400 columns
+-- before: SELECT string_agg(format('max(CASE WHEN guest = %s THEN code END)', i), ', ') AS sums FROM generate_series(1, 400) i \gset
+SELECT shop, :sums FROM visit WHERE id <= 3000 GROUP BY shop;
+
+-- 64 300 running totals, each with its window written out
+-- before: SELECT string_agg(format('sum(guest + %s) OVER (ORDER BY id)', i), ', ') AS sums FROM generate_series(1, 300) i \gset
+SELECT :sums FROM visit WHERE id <= 30;
+
+-- 65 a long array within another
+SELECT ARRAY(SELECT code FROM visit WHERE id <= 5000) @> ARRAY(SELECT code FROM visit WHERE id <= 5000 AND shop > 0);

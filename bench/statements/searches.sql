@@ -121,3 +121,35 @@ DO $$ BEGIN FOR i IN 1..300 LOOP PERFORM * FROM upload_note ORDER BY id DESC; EN
 
 -- 31 keys of such values that are there already
 DO $$ BEGIN FOR i IN 1..300 LOOP INSERT INTO upload VALUES (1 + i % 6) ON CONFLICT DO NOTHING; END LOOP; END $$;
+
+-- 32 an OR of 300 beginnings
+-- before: SELECT string_agg(format('code LIKE %L', left(md5(i::text), 4) || '%'), ' OR ') AS arms FROM generate_series(1, 300) i \gset
+SELECT count(*) FROM sought WHERE :arms;
+
+-- 33 an OR of 1,500 intervals
+-- before: SELECT string_agg(format('id BETWEEN %s AND %s', i * 60, i * 60 + 3), ' OR ') AS arms FROM generate_series(1, 1500) i \gset
+SELECT count(*) FROM sought WHERE :arms;
+
+-- 34 a thousand pairs that are ruled out
+-- before: SELECT string_agg(format('NOT (tenant = %s AND score = %s)', i % 500, i), ' AND ') AS parts FROM generate_series(1, 1000) i \gset
+SELECT count(*) FROM sought WHERE id < 1000 AND :parts;
+
+-- 35 a pattern of a thousand words
+-- before: SELECT string_agg(left(md5('w' || i), 6), '|') AS words FROM generate_series(1, 1000) i \gset
+SELECT count(*) FROM sought WHERE id <= 2000 AND code ~ :'words';
+
+-- 36 a room's bookings at several times
+DO $$ BEGIN FOR i IN 1..300 LOOP
+  PERFORM count(*) FROM booked WHERE room = 3 AND during && int4multirange(int4range(i, i + 20), int4range(i + 15000, i + 15020));
+END LOOP; END $$;
+
+-- 37 the ranges before others
+SELECT count(*) FROM generate_series(1, 30) i JOIN sought ON price << numrange(i, i + 1);
+
+-- 38 the sizes of values of 6 MB
+DO $$ BEGIN FOR i IN 1..300 LOOP PERFORM sum(octet_length(content)) FROM upload; END LOOP; END $$;
+
+-- 39 upserts that leave such values alone
+DO $$ BEGIN FOR i IN 1..300 LOOP
+  INSERT INTO upload VALUES (1 + i % 6) ON CONFLICT (id) DO UPDATE SET content = excluded.content WHERE upload.id > 6;
+END LOOP; END $$;

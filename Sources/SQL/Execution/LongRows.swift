@@ -10,6 +10,8 @@ internal import Values
 // 1. where the filter reads a column that is cut, and its other conditions have let the row pass;
 // 2. where the row has passed, and a column is cut that is read above. Plans put that off (Planner+LongColumns.swift).
 //
+// A column of which the query asks only the size is never fetched (Planner+MeasuredColumns.swift).
+//
 // While most rows are fetched they ask for whole ones instead, and try again now and then.
 
 /// What a table's source knows from its first long row on.
@@ -26,6 +28,7 @@ final class LongRows {
   private let conditions: [Condition]
   private let areAllConditions: Bool
   private let neededPlaces: [Int]
+  private let measuredPlaces: [Int]
   /// The rows that were needed whole of late, less two for each that was not.
   private var balance = 0
   /// Whether the last abridged row was fetched for the filter's sake.
@@ -33,15 +36,15 @@ final class LongRows {
 
   init(_ plan: ScanPlan) throws(SQLError) {
     let (base, all) = (plan.scan.base, plan.filter?.conjuncts ?? [])
-    func isPure(_ part: TypedExpression) -> Bool { !part.hasSubplan && !part.callsUsersFunction && !part.callsVolatile }
     // Nothing goes ahead of a policy.
-    let pure = plan.scan.guards.isEmpty ? all.filter(isPure) : Array(all.prefix(while: isPure))
+    let pure = plan.scan.guards.isEmpty ? all.filter(\.mayBeTestedTwice) : Array(all.prefix(while: \.mayBeTestedTwice))
     conditions = try pure.map { (condition) throws(SQLError) in
       Condition(
         test: try CompiledExpression(condition, asCondition: true),
         places: plan.filterPlaces.filter { condition.columnsUsed.contains(base + $0) },
         readsValues: !condition.isNullTestOfColumn)
     }
+    measuredPlaces = plan.measuredPlaces
     areAllConditions = pure.count == all.count
     neededPlaces = plan.filterPlaces.filter { plan.needed.contains(base + $0) } + plan.otherPlaces
   }
@@ -80,7 +83,7 @@ final class LongRows {
   }
 
   private func decode(_ places: [Int], of row: AbridgedRow, _ source: TableSource) throws(SQLError) -> Bool {
-    unsafe try row.decode(places, source.layout, into: source.frame.base + source.base)
+    unsafe try row.decode(places, source.layout, measured: measuredPlaces, into: source.frame.base + source.base)
   }
 
   // MARK: What to ask for
@@ -101,7 +104,39 @@ final class LongRows {
   }
 }
 
+/// The WHERE of ON CONFLICT DO UPDATE, tried on a locked row without its long columns.
+final class AbridgedTest {
+  private let test: CompiledExpression
+  private let places: [Int]
+  private let layout: RowLayout
+  private let base: FrameSlot
+
+  /// Nil where it needs more than the columns of the two rows.
+  init?(_ condition: TypedExpression?, _ target: BoundModification) throws(SQLError) {
+    guard let condition, condition.mayBeTestedTwice, case let slots = condition.columnsUsed,
+      !slots.contains(target.keySlot)
+    else { return nil }
+    test = try CompiledExpression(condition, asCondition: true)
+    places = target.table.livePlaces.filter { slots.contains(target.base + $0) }
+    (layout, base) = (target.table.layout, target.base)
+  }
+
+  /// True only if the condition does not hold of the row under `key`. The frame's columns of the table are then not valid.
+  func refuses(_ key: Bytes, _ state: ExecutionState, _ context: inout EvaluationContext) throws(SQLError) -> Bool {
+    let found = unsafe try sqlErrors { () throws(TransactionError) in
+      unsafe try state.transaction.getLatest(key.buffer, abridged: true)
+    }
+    guard let bytes = unsafe found.map({ unsafe Bytes($0) }), AbridgedRow.isAbridged(bytes),
+      unsafe try AbridgedRow(bytes, layout: layout).decode(places, layout, into: state.frame.base + base)
+    else { return false }
+    return try !test.holds(state.frame, &context)
+  }
+}
+
 extension TypedExpression {
+  /// Whether it reads no other rows and has no effects.
+  fileprivate var mayBeTestedTwice: Bool { !hasSubplan && !callsUsersFunction && !callsVolatile }
+
   /// Which can be answered of a column that is cut.
   var isNullTestOfColumn: Bool { if case .isNull(let tested, _) = node { tested.isColumn } else { false } }
 }

@@ -110,13 +110,22 @@ extension ModificationRunner {
           guard try readAgain(strength) else { return nil }
           continue
         }
-        try loadWhole()
+        if planned.readsRowsLate { try loadMatched() } else { try loadWhole() }
       }
       guard !isClaimed, try change(by: action) else { return false }
       visited.insert(matched)
       if isPart { _ = unsafe claim(key.bytes) }
       return true
     }
+  }
+
+  /// Reads all of the row under `key`, which is locked and unchanged, as the source has seen it.
+  private func loadMatched() throws(SQLError) {
+    let transaction = unsafe state.transaction!
+    let row = unsafe try sqlErrors { () throws(TransactionError) in unsafe try transaction.get(key.bytes.buffer) }
+    guard let row = unsafe row else { throw IndexEntry.damaged() }
+    try loadOld(unsafe Bytes(row))
+    show(old, at: base)
   }
 
   /// Updates or deletes the row that is locked; false if a trigger passes it over.

@@ -40,6 +40,7 @@ final class ModificationRunner {
   private let updateValues: [CompiledExpression]
   let recheck: CompiledExpression?
   private let conflictCondition: CompiledExpression?
+  private let conflictTest: AbridgedTest?
   /// `BoundInsert.Conflict.assumed`.
   private let assumed: [(index: ObjectID, condition: CompiledExpression)]
   private let conflicts: ConflictFinder?
@@ -125,6 +126,7 @@ final class ModificationRunner {
     self.clauses = clauses
     self.conflict = conflict.map { ($0.update != nil, $0.excluded) }
     arbiters = conflict?.arbiters
+    conflictTest = planned.readsRowsLate && members == nil ? try AbridgedTest(conflict?.condition, bound) : nil
     var assumed: [(index: ObjectID, condition: CompiledExpression)] = []
     for (index, condition) in conflict?.assumed ?? [:] {
       assumed.append((index, try CompiledExpression(condition, asCondition: true)))
@@ -492,13 +494,14 @@ final class ModificationRunner {
         .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
         hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
     }
+    show(new, at: conflict.excluded)
+    if unsafe try conflictTest?.refuses(key.bytes, state, &evaluator.context) == true { return false }
     guard let latest = unsafe try state.latestRow(key.bytes, for: planned.bound.keySlot) else {
       throw IndexEntry.damaged()
     }
     if state.isViewed { lockedRow = unsafe Array(latest) }
     try loadOld(unsafe Bytes(latest))
     show(old, at: base)
-    show(new, at: conflict.excluded)
     state.frame[planned.bound.keySlot] = unsafe Value(key.bytes)
     if let conflictCondition, unsafe !(try conflictCondition.holds(state.frame, &evaluator.context)) { return false }
     try obeyPolicies(.conflict)

@@ -10,13 +10,13 @@ internal import Values
 ///   last can reach it. That does not hold of a group with a null.
 /// - Other indexes have the ranges' spans, and an interval for each of their levels.
 final class OverlapSearch {
-  private let sought: CompiledExpression
+  private let overlap: Overlap
+  private let query: CompiledExpression
   private let groupColumns: ArraySlice<KeyColumn>
   private let rangeColumn: KeyColumn
   /// Whether the path's equalities name whole groups.
   private let areGroupsGiven: Bool
   private let hasSpans: Bool
-  private let meetsEmpty: Bool
   private let arena = Arena(initialBytes: 64)
   /// To the next group, and back to the last range that begins before the one sought.
   private var forward = ScanCursor()
@@ -28,10 +28,10 @@ final class OverlapSearch {
 
   init?(_ path: AccessPath) throws(SQLError) {
     guard let overlapped = path.overlapped, let place = path.index?.overlapPlace else { return nil }
-    sought = try CompiledExpression(overlapped)
+    (overlap, query) = (overlapped, try CompiledExpression(overlapped.query))
     (groupColumns, rangeColumn) = (path.keyColumns[..<place], path.keyColumns[place])
     areGroupsGiven = path.equal.count == place
-    (hasSpans, meetsEmpty) = (path.index?.spanPlace != nil, path.meetsEmpty)
+    hasSpans = path.index?.spanPlace != nil
   }
 
   /// The intervals of each group, in order.
@@ -40,8 +40,12 @@ final class OverlapSearch {
   func ranges(
     _ prefixes: [[UInt8]], _ frame: Frame, _ context: inout EvaluationContext, _ transaction: Transaction
   ) throws(SQLError) -> [KeyRange] {
-    guard !prefixes.isEmpty, case let value = try sought.value(frame, &context), !value.isNull else { return [] }
-    guard let target = try target(of: value) else { return [] }
+    guard !prefixes.isEmpty else { return [] }
+    let sought = try SoughtRanges(
+      overlap.symbol, query.value(frame, &context), overlap.queryType, isOfAny: overlap.isOfAny,
+      among: rangeColumn.type.id)
+    guard sought.meetsEmpty || !sought.ends.isEmpty else { return [] }
+    let targets = sought.ends.map { target($0, of: sought.type) }
     var ranges: [KeyRange] = []
     var counted = 0
     for prefix in prefixes {
@@ -49,7 +53,9 @@ final class OverlapSearch {
       while let key = areGroupsGiven ? prefix : try firstKey(of: rest, transaction) {
         try context.stop.check()
         let (group, hasNull) = try group(of: key)
-        try add(target, in: group, hasNull: hasNull, to: &ranges, transaction)
+        // In both kinds of index the empty ranges are first.
+        if sought.meetsEmpty { ranges.append(KeyRange(lower: group + [KeyCodec.present], upper: Self.filled(group))) }
+        try add(targets, in: group, hasNull: hasNull, to: &ranges, transaction)
         if ranges.count - counted >= 0x1000 {
           try StatementMemory.require((ranges.count - counted) * 128)
           counted = ranges.count
@@ -63,35 +69,42 @@ final class OverlapSearch {
 
   /// What is sought in each group.
   private enum Target {
-    /// Every range contains an empty one.
-    case all
-    case disjoint(lower: [UInt8], upper: [UInt8])
+    case disjoint(ItemInterval)
     case spans(SpanWindow)
   }
 
-  /// Nil where no range will do.
-  private func target(of value: Value) throws(SQLError) -> Target? {
-    let isRange = sought.type.id == rangeColumn.type.id
-    var start = ByteBuffer(capacity: 32)
-    var end = ByteBuffer(capacity: 32)
-    if hasSpans {
-      if let window = try SpanWindow(value, isRange: isRange, rangeColumn) { return .spans(window) }
-    } else if try RangeKeys.interval(value, isRange: isRange, rangeColumn, &start, &end) {
-      return .disjoint(lower: start.array, upper: end.array)
+  private func target(_ ends: SoughtRanges.Ends, of type: TypeID) -> Target {
+    hasSpans ? .spans(SpanWindow(ends, of: type)) : .disjoint(RangeKeys.interval(ends, of: type))
+  }
+
+  /// Where the ranges of a group begin that are not empty.
+  private static func filled(_ group: [UInt8]) -> [UInt8] { group + [KeyCodec.present, 1] }
+
+  private func add(
+    _ targets: [Target], in group: [UInt8], hasNull: Bool, to ranges: inout [KeyRange], _ transaction: Transaction
+  ) throws(SQLError) {
+    let start = ranges.count
+    for target in targets { try add(target, in: group, hasNull: hasNull, to: &ranges, transaction) }
+    guard targets.count > 1 else { return }
+    // A range may meet several, and is to come once.
+    let found = ranges[start...].sorted { $0.lower.lexicographicallyPrecedes($1.lower) }
+    ranges.removeLast(found.count)
+    for range in found {
+      guard ranges.count > start, let end = ranges[ranges.count - 1].upper, !end.lexicographicallyPrecedes(range.lower)
+      else {
+        ranges.append(range)
+        continue
+      }
+      if let upper = range.upper, end.lexicographicallyPrecedes(upper) { ranges[ranges.count - 1].upper = upper }
     }
-    return meetsEmpty ? .all : nil
   }
 
   private func add(
     _ target: Target, in group: [UInt8], hasNull: Bool, to ranges: inout [KeyRange], _ transaction: Transaction
   ) throws(SQLError) {
-    let present = group + [KeyCodec.present]
-    // In both kinds of index the empty ranges are first.
-    let others = present + [1]
-    if meetsEmpty { ranges.append(KeyRange(lower: present, upper: others)) }
+    let (present, others) = (group + [KeyCodec.present], Self.filled(group))
     switch target {
-    case .all: ranges.append(KeyRange(lower: others, upper: present + [KeyCodec.afterAll]))
-    case .disjoint(let lower, let upper):
+    case .disjoint(let (lower, upper)):
       let first =
         hasNull ? others : try firstKey(of: KeyRange(lower: others, upper: group + lower), reverse: true, transaction)
       ranges.append(KeyRange(lower: first ?? group + lower, upper: group + upper))

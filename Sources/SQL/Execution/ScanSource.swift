@@ -59,7 +59,7 @@ class TableSource: EvaluatingSource {
       || plan.scan.table.columns.contains {
         $0.type.storage == .variable && !plan.needed.contains(plan.scan.base + $0.place)
       }
-    abridged = AbridgedReading(isOn: maySpare && !plan.path.fetchesLongColumns)
+    abridged = AbridgedReading(isOn: maySpare && !plan.path.fetchesLongColumns || !plan.measuredPlaces.isEmpty)
     unsafe self.transaction = transaction
     super.init(state)
   }

@@ -14,9 +14,7 @@ struct KeyCondition {
     case upper(RangeBound)
     /// A range whose ends are both known: LIKE 'prefix%'.
     indirect case prefix(lower: RangeBound, upper: RangeBound?)
-    /// A range that overlaps or touches another, or contains a value. An empty one lies within any other, and `meetsEmpty` where
-    /// that is asked.
-    case overlaps(TypedExpression, meetsEmpty: Bool)
+    case overlaps(Overlap)
   }
   var kind: Kind
   /// The column or expression that is compared.
@@ -55,6 +53,12 @@ struct KeyCondition {
     case .anyElement(let array): max(array.elementCount ?? expectedCount, 1)
     default: 1
     }
+  }
+
+  /// Those that tell most are used first.
+  var precedence: Int {
+    if case .overlaps(let overlap) = kind, SoughtRanges.isOneSided(overlap.symbol) { return 2 }
+    return isExact ? 0 : 1
   }
 
   /// The value, where no row's subject lies on its one side.
@@ -118,12 +122,14 @@ enum KeyConditions {
           found.append(KeyCondition(kind: kind, subject: subject, conjunct: index))
           if op == .equal, TypeTable.isRange(subject.type.id) {
             found.append(
-              KeyCondition(kind: .overlaps(value, meetsEmpty: true), subject: subject, conjunct: index, isExact: false))
+              KeyCondition(
+                kind: .overlaps(Overlap(symbol: "=", query: value)), subject: subject, conjunct: index, isExact: false))
           }
         }
         continue
       }
       found += converted(list: conjunct, conjunct: index, isSubject, isValue)
+      if conjunct.hasChild(where: \.isRange) { found += overlaps(conjunct, conjunct: index, isSubject, isValue) }
       switch conjunct.node {
       case .inList(let subject, let list, let function, false):
         guard let first = list.first, function.comparison(subject.type.id, first.type.id) == .equal, isSubject(subject),
@@ -178,20 +184,6 @@ enum KeyConditions {
           known.append(find(conjuncts.map(\.withoutRelabelledOperands), own: own, isArm: true, slots: slots))
         }
         found += common(known, conjunct: index, areSingle: arms.allSatisfy { $0.conjuncts.count == 1 })
-      case .call(let function, let operands) where operands.count == 2 && operands.contains(where: \.isRange):
-        for (symbol, subject, value) in [("@>", operands[0], operands[1]), ("<@", operands[1], operands[0])]
-        where subject.isRange && isSubject(subject) && isValue(value) {
-          let isElement = value.type.id.category != .range
-          guard (isElement ? [symbol] : ["&&", "-|-", "@>", "<@"]).contains(function.symbol),
-            isElement || value.type.id == subject.type.id
-          else {
-            continue
-          }
-          let meetsEmpty = !isElement && ["@>", "<@"].contains(function.symbol)
-          found.append(
-            KeyCondition(
-              kind: .overlaps(value, meetsEmpty: meetsEmpty), subject: subject, conjunct: index, isExact: false))
-        }
       case .isNull(let subject, false) where isSubject(subject):
         found.append(KeyCondition(kind: .isNull, subject: subject, conjunct: index))
       case .call(let function, let operands) where operands.count == 2 && operands.allSatisfy({ $0.type.id == .ltree }):
@@ -237,6 +229,19 @@ enum KeyConditions {
       }
     }
     return found
+  }
+
+  /// What an operator says of a range on either of its sides, or before ANY.
+  private static func overlaps(
+    _ condition: TypedExpression, conjunct: Int, _ isSubject: (TypedExpression) -> Bool,
+    _ isValue: (TypedExpression) -> Bool
+  ) -> [KeyCondition] {
+    condition.itemComparisons.compactMap { subject, symbol, query, isOfAny in
+      let overlap = Overlap(symbol: symbol, query: query, isOfAny: isOfAny)
+      guard SoughtRanges.takes(symbol, overlap.queryType, among: subject.type.id), isSubject(subject), isValue(query)
+      else { return nil }
+      return KeyCondition(kind: .overlaps(overlap), subject: subject, conjunct: conjunct, isExact: false)
+    }
   }
 
   /// Whether a pattern that is not known yet is meant as what texts begin with: `path LIKE parent.path || '/%'`. Others may well

@@ -19,7 +19,8 @@ final class Listing: Sendable {
   }
 
   /// Whether rows come as their entries are found, and not in the table's order.
-  var isStreamed: Bool { lists.count == 1 && lists[0].item?.hasIntervals == true }
+  var isStreamed: Bool { lists.count == 1 && lists[0].item?.hasIntervals == true && !mayBeMost }
+  var mayBeMost: Bool { lists.contains(where: \.mayBeMost) }
 }
 
 /// The rows that one index has for some conditions.
@@ -46,6 +47,8 @@ struct IndexList: Sendable {
   var seeks = 1.0
   /// Of networks or paths behind other keys: the one value of each of those.
   var leading: AccessPath?
+  /// Whether only its search shows that it has most rows. The table is then read instead.
+  var mayBeMost = false
 
   var item: ItemCondition? { if case .items(let item) = search { item } else { nil } }
   var isCostly: Bool { testCost > 2 * Planner.Cost.fetch }

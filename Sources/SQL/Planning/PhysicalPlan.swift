@@ -72,6 +72,16 @@ package struct ItemCondition: Sendable {
   package var isOfAny = false
 }
 
+/// `range symbol query`, which holds only of ranges that overlap or touch some others: see `SoughtRanges`.
+package struct Overlap: Sendable {
+  package var symbol: String
+  package var query: TypedExpression
+  /// `range symbol ANY (query)`.
+  package var isOfAny = false
+
+  var queryType: TypeID { isOfAny ? query.type.element ?? query.type.id : query.type.id }
+}
+
 /// Rows by their distance from a value, the nearest first.
 package struct NearestOrder: Sendable {
   package var distance: TypedExpression
@@ -102,9 +112,7 @@ package struct AccessPath: Sendable {
   var listing: Listing?
   @Rare package var nearest: NearestOrder?
   /// What a range among the index's keys must overlap or touch. Columns between the equal ones and it are skipped.
-  @Rare package var overlapped: TypedExpression?
-  /// Whether it may also pass where one of the two is empty.
-  package var meetsEmpty = false
+  @Rare package var overlapped: Overlap?
   /// The rows' `ctid`, in the place of all other conditions.
   @Rare package var identities: KeyBound?
   package var skips: Skips?
@@ -159,6 +167,8 @@ package struct ScanPlan: Sendable {
   package var otherPlaces: [Int]
   /// The slots that are read once a row has passed.
   var needed: SlotSet
+  /// The long columns of which nothing but the size is asked.
+  var measuredPlaces: [Int] = []
 }
 
 package struct SystemScan: Sendable {
@@ -285,6 +295,8 @@ package struct PlannedModification: Sendable {
   }
   /// The columns of the old row that are needed, by place (UPDATE and DELETE).
   package var rowPlaces: [Int]
+  /// Whether a long row is read whole only when it is to be changed: MERGE and ON CONFLICT may find many, and change few.
+  var readsRowsLate = false
 }
 
 /// A statement that reads or changes rows, planned.

@@ -7,6 +7,8 @@ internal import Values
 extension Planner {
   /// A word or an element is in a few of all rows.
   static let itemShare = 0.01
+  /// Of a list that is given up if it proves long: it is tried rather than the table is read, but hardly any index is worse.
+  private static let oneSideShare = 0.04
 
   /// A list for each of the conditions that the index serves.
   func itemLists(
@@ -22,15 +24,11 @@ extension Planner {
       leading = path
     }
     let given = leading?.conditions ?? []
-    return conditions.compactMap { condition in
+    let lists: [IndexList] = conditions.compactMap { condition in
       guard let (item, isOrdered, isExact) = itemCondition(condition, scan, index, own) else { return nil }
       let isFixed = slots(item.query).isEmpty && !item.query.hasParameter
-      // What lies on one side of a range may be most of the index.
-      if item.parts == .spans, ["<<", ">>", "&<", "&>"].contains(item.symbol),
-        !isFixed || fraction([condition], of: scan) > 1 / Cost.fetch
-      {
-        return nil
-      }
+      let mayBeMost = item.isOneSided && sample(of: scan)?.canTry(condition) != true
+      if item.isOneSided, !mayBeMost, fraction([condition], of: scan) > 1 / Cost.fetch { return nil }
       let isKnown =
         item.parts == .values
         || isFixed && rows(scan.table) >= Cost.leastRows && sample(of: scan)?.canTry(condition) == true
@@ -40,14 +38,15 @@ extension Planner {
       let share =
         isKnown
         ? fraction(given + [condition.asFarAsIndexed], of: scan)
-        : Self.itemShare * (given.isEmpty ? 1 : fraction(given, of: scan))
+        : (mayBeMost ? Self.oneSideShare : Self.itemShare) * (given.isEmpty ? 1 : fraction(given, of: scan))
       return IndexList(
         index: index, search: .items(item), conditions: given + [condition], isOrdered: isOrdered, isExact: isExact,
         share: share, isKnown: isKnown,
         testCost: computing + testing,
         seeks: item.symbol == "@>" || !item.query.type.isArray ? 1 : Double(max(elementCount(item.query) ?? 1, 1)),
-        leading: leading)
+        leading: leading, mayBeMost: mayBeMost)
     }
+    return lists.allSatisfy(\.mayBeMost) ? lists : lists.filter { !$0.mayBeMost }
   }
 
   /// The index's rows in the order of `key`; nil if that is no distance from a value that it knows.
@@ -127,6 +126,9 @@ extension ItemCondition {
   /// Whether a row has one entry, in intervals whose rows can be given as they are found.
   var hasIntervals: Bool { parts == .nested || parts == .shapes || parts == .spans && TypeTable.isRange(column) }
 
+  /// What lies on one side of a range may be most of the index.
+  fileprivate var isOneSided: Bool { parts == .spans && SoughtRanges.isOneSided(symbol) }
+
   var queryType: TypeID { isOfAny ? query.type.element ?? query.type.id : query.type.id }
 }
 
@@ -180,7 +182,7 @@ extension TypedExpression {
   }
 
   /// The ways to read the condition as one on the parts of a value.
-  fileprivate var itemComparisons: [(subject: TypedExpression, symbol: String, query: TypedExpression, isOfAny: Bool)] {
+  var itemComparisons: [(subject: TypedExpression, symbol: String, query: TypedExpression, isOfAny: Bool)] {
     switch node {
     case .call(let function, let operands) where operands.count == 2:
       guard let symbol = function.symbol else { return [] }

@@ -88,7 +88,8 @@ extension Planner {
     var path = AccessPath(index: lists[0].index.isPrimary ? nil : lists[0].index)
     let part = within.map { fraction($0.conditions, of: scan) } ?? 1
     let reading = Cost.seek + rows(scan.table) * part * (1 + (lists.map(\.testCost).max() ?? 0))
-    path.listing = Listing(lists, within: within, mostGathered: Int(min(reading, 1e15)), sparesFetch: sparesFetch)
+    let most = lists.contains(where: \.mayBeMost) ? reading / Cost.fetch : reading
+    path.listing = Listing(lists, within: within, mostGathered: Int(min(most, 1e15)), sparesFetch: sparesFetch)
     path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.
     let left = lists.indices.map { last in

@@ -9,6 +9,8 @@ internal import Values
 // Which columns are long the table's sample tells. A key that an outer join has made null finds no row.
 
 extension Planner {
+  func hasLongRows(_ table: TableDescriptor) -> Bool { known(table)?.sample.hasAbridged == true }
+
   /// What it costs to read the long columns of a row that has passed.
   func longCost(_ scan: TableScan, _ needed: SlotSet) -> Double {
     guard let sample = known(scan.table)?.sample, sample.hasAbridged else { return 0 }

@@ -150,7 +150,7 @@ extension Planner {
     return ScanPlan(
       scan: scan, path: path, entryFilter: TypedExpression.conjunction(early),
       filter: TypedExpression.conjunction(late), filterPlaces: places(tested, scan),
-      otherPlaces: places(needed.subtracting(tested), scan), needed: needed)
+      otherPlaces: places(needed.subtracting(tested), scan), needed: needed, measuredPlaces: measuredPlaces(scan))
   }
 
   /// Whether a condition is tested on an index's entry, to spare fetching the row. Only what cannot fail goes before the others,
@@ -207,8 +207,7 @@ extension Planner {
       let bounded = indexKeys.prefix(path.equal.count + (path.lower == nil && path.upper == nil ? 0 : 1))
       fraction = self.fraction(of: path, on: bounded, predicate, scan)
     }
-    // A long OR counts as several tests.
-    let tests = rest.reduce(rest.count) { if case .or(let arms) = $1.node { $0 + arms.count / 8 } else { $0 } }
+    let tests = rest.reduce(0) { $0 + $1.testCount }
     let early = rest.filter { condition in
       isOfEntry(condition, scan, path) && !path.conditions.contains { $0.isSame(as: condition) }
     }
@@ -341,16 +340,16 @@ extension Planner {
         if condition.isExact { used.append(condition.conjunct) }
       }
       let matching = keys.filter { isSubject($0.subject, key, scan) }
-      for condition in matching.filter(\.isExact) + matching.filter({ !$0.isExact }) where path.overlapped == nil {
+      for condition in matching.sorted(by: { $0.precedence < $1.precedence }) where path.overlapped == nil {
         switch condition.kind {
         case .lower(let bound) where !key.isSpan: add(bound, condition, isLower: true)
         case .upper(let bound) where !key.isSpan: add(bound, condition, isLower: false)
         case .prefix(let lower, let upper):
           add(lower, condition, isLower: true)
           if let upper { add(upper, condition, isLower: false) }
-        case .overlaps(let value, let meetsEmpty)
+        case .overlaps(let overlap)
         where path.lower == nil && path.upper == nil && path.index?.overlapPlace == place:
-          (path.overlapped, path.meetsEmpty) = (value, meetsEmpty)
+          path.overlapped = overlap
         default: continue
         }
         tell(condition.conjunct)
@@ -434,6 +433,16 @@ extension PlanNode {
 }
 
 extension TypedExpression {
+  /// As how many tests a condition counts. A row that fails a long OR has failed every arm, unless those begin with equalities,
+  /// which are searched (ArmSearch.swift). Comparisons are quicker than calls.
+  fileprivate var testCount: Int {
+    guard case .or(let arms) = node, arms.count >= 8 else { return 1 }
+    let eighths = arms.reduce(0) { sum, arm in
+      sum + (arm.conjuncts[0].anyComparison.map { $0.0 == .equal ? 1 : 3 } ?? 8)
+    }
+    return 1 + eighths / 8
+  }
+
   /// Every slot moved up by `base`: a row's expression becomes one over the scan's slots.
   func shifted(by base: FrameSlot) -> TypedExpression {
     rewritten { node in

@@ -112,13 +112,14 @@ extension Planner {
   /// What is booked at a time, in whatever room.
   private func withOverlap(_ unbounded: SkipPath, _ request: ScanRequest) -> SkipPath? {
     guard let place = unbounded.path.index?.overlapPlace else { return nil }
-    for condition in request.keys where isSubject(condition.subject, unbounded.keys[place], request.scan) {
-      guard case .overlaps(let value, let meetsEmpty) = condition.kind else { continue }
+    for condition in request.keys.sorted(by: { $0.precedence < $1.precedence })
+    where isSubject(condition.subject, unbounded.keys[place], request.scan) {
+      guard case .overlaps(let overlap) = condition.kind else { continue }
       var found = unbounded
       let equalities = request.keys.filter { $0.bound != nil }
       found.used = addBounds(found.keys, request.scan, request.conditions, equalities, to: &found.path).used
       guard found.path.equal.count < place else { return nil }
-      (found.path.overlapped, found.path.meetsEmpty) = (value, meetsEmpty)
+      found.path.overlapped = overlap
       found.path.conditions.append(request.conditions[condition.conjunct])
       // To the room, to the range before, and to those within.
       found.seeks = max(3, overlapSeeks(found.path)) * values(of: found, columns: place, request.scan)

@@ -49,8 +49,11 @@ final class Planner {
   /// Whether a plan may count on coming across the rows for a limit soon, and whether one that was considered does.
   var mayHope = true
   var hasHoped = false
-  /// Nothing else gets a second plan.
-  private(set) var isQuery = false
+  /// The statement, if it is a query. Nothing else gets a second plan.
+  private(set) var query: BoundQuery?
+  var isQuery: Bool { query != nil }
+  /// Its columns of which nothing but the size is asked, once a table with long rows was met.
+  var measuredSlots: SlotSet?
   var cursorFraction = 1.0
   var pureSubqueries: [Int: Bool] = [:]
   /// By the number of their routine; nil for those that are called.
@@ -197,7 +200,7 @@ final class Planner {
   // MARK: Statements
 
   func plan(_ query: BoundQuery) -> PlannedStatement {
-    isQuery = true
+    (self.query, measuredSlots) = (query, nil)
     let needed = slots(query.columns.map(\.expression))
     let root =
       if case .limit = query.plan { plan(query.plan, needed: needed) } else {
@@ -231,8 +234,11 @@ final class Planner {
   func planned(_ modification: BoundModification) -> PlannedModification {
     var needed: SlotSet = [modification.keySlot]
     var setPlaces: Set<Int> = []
+    var readsRowsLate = false
     switch modification.kind {
-    case .insert(let insert): needed.formUnion(slots(insert.values))
+    case .insert(let insert):
+      needed.formUnion(slots(insert.values))
+      readsRowsLate = insert.conflict?.condition != nil && hasLongRows(modification.table)
     case .update(let update):
       needed.formUnion(slots(update.assignments.map(\.value)))
       needed.formUnion(modification.table.columns.map { modification.base + $0.place })
@@ -240,7 +246,8 @@ final class Planner {
     case .delete: needed.formUnion(deletedPlaces(modification.table).map { modification.base + $0 })
     case .merge(let merge):
       needed.formUnion(slots(merge.expressions))
-      needed.formUnion(modification.table.columns.map { modification.base + $0.place })
+      readsRowsLate = hasLongRows(modification.table)
+      if !readsRowsLate { needed.formUnion(modification.table.columns.map { modification.base + $0.place }) }
     }
     if let recheck = modification.recheck { needed.formUnion(slots(recheck)) }
     if case .insert = modification.kind {} else { needed.formUnion(slots(modification.returning.map(\.expression))) }
@@ -248,7 +255,7 @@ final class Planner {
     let saved = needed.intersection(modification.source.slots).sorted()
     return PlannedModification(
       bound: modification, source: source, mustMaterialize: mustMaterialize(modification, source, setPlaces),
-      saved: saved, rowPlaces: places(modification))
+      saved: saved, rowPlaces: readsRowsLate ? [] : places(modification), readsRowsLate: readsRowsLate)
   }
 
   /// The columns of the old row that an UPDATE or DELETE looks at.

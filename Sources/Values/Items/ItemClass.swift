@@ -83,7 +83,7 @@ package enum ItemClass: UInt8, CaseIterable, Sendable {
     case .paths: ["@>", "@?", "@@"].contains(symbol)
     case .trigrams: ["%", "%>", "%>>", "~~", "~~*", "~", "~*", "="].contains(symbol)
     case .pairs: ["@>", "?", "?|", "?&"].contains(symbol)
-    case .spans: ["&&", "@>", "<@", "=", "-|-", "<<", ">>", "&<", "&>"].contains(symbol)
+    case .spans: SoughtRanges.symbols.contains(symbol)
     case .shapes: ["&&", "@>", "<@", "~="].contains(symbol) && ShapeItems.takes(query)
     case .nested: NestedKeys.serves(symbol, query)
     case .values: symbol == "="

@@ -112,16 +112,11 @@ package struct SpanWindow {
     for item in try SpanItems.items(of: range) { key.append(item) }
   }
 
-  /// Around a range or one value; nil for an empty range.
-  package init?(_ query: Value, isRange: Bool, _ column: KeyColumn) throws(SQLError) {
-    guard let type = RangeType.of(column.type.id) else { throw RangeSet.damaged() }
-    if isRange {
-      guard let own = try SpanItems.ends(query).first else { return nil }
-      ends = own
-    } else {
-      let number = SpanItems.number(query, type.subtype)
-      ends = (number, number)
-    }
+  package init(_ sought: SoughtRanges.Ends, of type: TypeID) {
+    ends = (
+      sought.lower.isNull ? .min : SpanItems.number(sought.lower, type),
+      sought.upper.isNull ? .max : SpanItems.number(sought.upper, type)
+    )
   }
 
   /// Of the items that begin with a byte.
@@ -130,28 +125,18 @@ package struct SpanWindow {
 
 /// Where the ranges that overlap another begin, among keys in the order of ranges (KeyCodec.swift).
 package enum RangeKeys {
-  /// Writes an interval of a key column's encodings that holds the ranges which begin within `query`, a range or one value.
-  /// False if it is empty.
-  package static func interval(
-    _ query: Value, isRange: Bool, _ column: KeyColumn, _ start: inout ByteBuffer, _ end: inout ByteBuffer
-  ) throws(SQLError) -> Bool {
-    guard let type = RangeType.of(column.type.id) else { throw RangeSet.damaged() }
-    var (lower, upper) = (query, query)
-    if isRange {
-      guard let span = try RangeSet(query).spans.first else { return false }
-      (lower, upper) = (span.lower.value, span.upper.value)
-    }
-    start.append([KeyCodec.present, 1])
-    end.append([KeyCodec.present, 1])
-    for (value, isStart) in [(lower, true), (upper, false)] where !value.isNull {
-      if isStart { append(value, type, to: &start) } else { append(value, type, to: &end) }
-    }
-    end.append(KeyCodec.afterAll)
-    return true
+  /// An interval of a key column's encodings that holds the ranges which begin between two values of a type.
+  package static func interval(_ sought: SoughtRanges.Ends, of type: TypeID) -> ItemInterval {
+    (key(from: sought.lower, type), key(from: sought.upper, type) + [KeyCodec.afterAll])
   }
 
-  private static func append(_ value: Value, _ type: RangeType, to key: inout ByteBuffer) {
-    key.append(1 as UInt8)
-    KeyCodec.appendValue(value, type.subtype, &key)
+  private static func key(from value: Value, _ type: TypeID) -> [UInt8] {
+    var key = ByteBuffer(capacity: 32)
+    key.append([KeyCodec.present, 1])
+    if !value.isNull {
+      key.append(1 as UInt8)
+      KeyCodec.appendValue(value, type, &key)
+    }
+    return key.array
   }
 }

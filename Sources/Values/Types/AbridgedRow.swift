@@ -1,3 +1,4 @@
+internal import Platform
 package import Syntax
 
 // A long row (RowCodec.swift) with stretches of its bytes cut out: what readers get who may do without its long columns.
@@ -67,12 +68,17 @@ package import Syntax
   }
 
   /// Writes columns to `output`, each at its own place, as `RowDecoder` does. False if any is cut: that one is empty.
+  ///
+  /// - Parameter measured: the columns of which nothing but the size counts. Where one is cut, as many zeros stand for it.
   @unsafe package func decode(
-    _ columns: [Int], _ layout: RowLayout, into output: UnsafeMutablePointer<Value>
+    _ columns: [Int], _ layout: RowLayout, measured: [Int] = [], into output: UnsafeMutablePointer<Value>
   ) throws(SQLError) -> Bool {
     var hasAll = true
     for column in columns {
-      let found = try value(column, layout)
+      var found = try value(column, layout)
+      if found == nil, measured.contains(column), case let size = try cutSizeBytes(column, layout) {
+        found = unsafe LargeMemory.zeros(size).map { unsafe Value(Bytes(start: $0, count: size)) }
+      }
       if found == nil { hasAll = false }
       unsafe output[column] = found ?? Value(key[0..<0])
     }

@@ -161,6 +161,10 @@ import Testing
         "d -|- \(maker.range())", "\(maker.range()) -|- d", "d \(maker.one(["<<", ">>", "&<", "&>"])) \(maker.range())",
         "d && \(maker.range())", "\(maker.range()) && d", "d @> \(maker.range())", "d <@ \(maker.range())",
         "d @> \(maker.random.below(600) - 300)::int8", "d = (SELECT d FROM bare WHERE id = \(maker.random.below(200)))",
+        "d \(maker.one(["&&", "@>", "<@", "-|-", ">>"])) ANY (ARRAY[\(maker.range()), NULL, \(maker.range())])",
+        "d \(maker.one(["&&", "@>", "<@", "-|-", "<<", "&>"])) (SELECT range_agg(d) FROM bare WHERE id % \(1 + maker.random.below(150)) = 7)",
+        "d @> ANY (ARRAY(SELECT g::int8 FROM generate_series(-300, 200, \(1 + maker.random.below(20))) g))",
+        "d \(maker.one(["<<", ">>", "&<", "&>"])) (SELECT \(maker.range()))",
       ])
       compare(
         session, "SELECT id FROM $ x WHERE room = \(maker.random.below(5)) AND \(condition) ORDER BY id", seed: seed)

@@ -43,6 +43,23 @@ import Testing
     }
   }
 
+  @Test(arguments: ["v LIKE '#0%'", "n BETWEEN #0 AND #2", "j @> jsonb_build_object('k', #0)"], [100, 1100])
+  func aLongOrIsReadByItsArms(_ arm: String, _ count: Int) {
+    _ = session.lines(
+      """
+      CREATE TABLE u AS SELECT g * 2 AS n, g * 2 || '.' AS v, jsonb_build_object('k', g * 2) AS j FROM generate_series(1, 20000) g;
+      CREATE INDEX ON u (n); CREATE INDEX ON u (v); CREATE INDEX ON u USING gin (j); ANALYZE u
+      """)
+    let plan = session.lines(
+      "EXPLAIN SELECT * FROM u WHERE " + list(count, " OR ") { arm.replacing("#", with: "\(1000 + $0)") })
+    #expect(plan.count { $0.contains("Index Cond") } == count, "\(plan.prefix(2).map { $0.prefix(200) })")
+  }
+
+  @Test func theItemsOfALongListDoNotKeepTheirRegisters() {
+    #expect(
+      session.lines("SELECT cardinality(ARRAY[\(list(30_000) { "ROW(a + \($0), 'x')" })]) FROM t").last == "30000")
+  }
+
   @Test func listsThatBecomeLevelsHaveAnEnd() {
     #expect(isRefused(session.lines("SELECT FROM " + list(30_000) { "t t\($0)" })))
     #expect(isRefused(session.lines("SELECT ARRAY[\(list(30_000) { _ in "sum(a) OVER ()" })] FROM t")))

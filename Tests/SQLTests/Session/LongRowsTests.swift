@@ -68,6 +68,14 @@ import Values
     ("SET default_transaction_isolation = serializable; INSERT INTO t SELECT id FROM t ON CONFLICT DO NOTHING", false),
     ("DO 'BEGIN FOR i IN 1..300 LOOP UPDATE t SET n = 0 WHERE id = i AND n = 9; END LOOP; END'", false),
     ("SELECT * FROM t WHERE title IN (SELECT g::text FROM generate_series(1, 3) g)", false),
+    ("SELECT sum(octet_length(body)), count(body), max(pg_column_size(body)) FROM t", false),
+    ("SELECT id FROM t WHERE body <> '' AND n = 1", false), ("SELECT body IS NULL FROM v", false),
+    ("SELECT (SELECT octet_length(body) FROM t WHERE id = g) FROM generate_series(1, 300) g", false),
+    (
+      "MERGE INTO t USING generate_series(1, 300) g ON id = g WHEN MATCHED AND title = '7' THEN UPDATE SET n = 9", false
+    ),
+    ("INSERT INTO t (id, n) SELECT id, n FROM t ON CONFLICT (id) DO UPDATE SET n = 9 WHERE t.n <> excluded.n", false),
+    ("SELECT sum(length(body)) FROM t", true), ("SELECT count(DISTINCT body) FROM t", true),
     ("SELECT max(body) FROM t", true), ("SELECT id FROM t WHERE body LIKE '%7'", true),
   ])
   func bodiesAreReadWhereTheyAreNeeded(_ statement: String, _ needsAll: Bool) throws {

@@ -309,13 +309,48 @@ import Testing
       ("room = 1 AND v @> 3001", "3001"), ("v && '[3000,3002)'", "2999 3001"),
       ("room = 1 AND v <@ '[3000,3006)'", "4 3001"), ("room = 2 AND v @> '[3000,3002)'::int4range", "2999"),
       ("room = 2 AND v @> (SELECT 'empty'::int4range) AND id + 0 < 9", "2 5 8"),
+      ("room = 1 AND v @> ANY ('{3001, 7, 8, 7}'::int[])", "7 3001"),
+      ("room = 1 AND v && '{[7,8), [9,10), [3001,3002)}'::int4multirange", "7 3001"),
+      ("room = 1 AND v >> int4range(0, 5995)", "5995 5998"), ("room = 1 AND '[10,11)' >> v", "1 7"),
+      ("room = 1 AND v >> '[0,1)' AND v @> 3001", "3001"),
     ]
     for (condition, ids) in cases {
       let query = "SELECT id FROM t WHERE \(condition) ORDER BY id + 0"
       #expect(session.lines(query).dropFirst().joined(separator: " ") == ids, "\(condition)")
       let plan = session.lines("EXPLAIN " + query)
-      #expect(plan.contains { $0.contains("Index Cond") && ($0.contains("@") || $0.contains("&&")) }, "\(plan)")
+      let symbol = ["@", "&&", ">>"].first(where: condition.contains) ?? ""
+      #expect(plan.contains { $0.contains("Index Cond") && $0.contains(symbol) }, "\(plan)")
     }
+  }
+
+  @Test(arguments: ["int4range", "numrange", "tstzrange"], [1, 2] as [UInt64])
+  func rangesAreFoundBySeveralOthersAndBySides(_ type: String, _ seed: UInt64) throws {
+    var random = SeededRandomness(seed: seed)
+    let values = (0..<1200).map { _ in Self.range(type, &random) }
+    for keys in ["v", "(id % 2), v"] {
+      var twins = try Twins(type, index: "USING gist (\(keys))", values, seed: seed)
+      for _ in 0..<40 {
+        let others = (0...random.below(random.oneIn(8) ? 100 : 4)).map { _ in Self.range(type, &random) }
+        let (list, symbol) = (
+          "ARRAY[\(others.joined(separator: ", "))]",
+          ["&&", "@>", "<@", "-|-", "<<", ">>", "&<", "&>"][random.below(8)]
+        )
+        let query = ["(SELECT \(others[0]))", "ANY (\(list))", "(SELECT range_agg(r) FROM unnest(\(list)) r)"]
+        twins.compare(
+          "SELECT id FROM $ WHERE id % 2 = 1 AND v \(symbol) \(query[random.below(3)]) ORDER BY id", seed: seed)
+      }
+      #expect(twins.helped >= 10)
+    }
+  }
+
+  /// Which side has few ranges shows only when the statement runs.
+  @Test(arguments: [(2990, 10, 10), (10, 2990, 0)])
+  func aLongSideIsLeftToTheTable(_ end: Int, _ count: Int, _ fetched: Int) throws {
+    let twins = try Twins("int4range", index: "USING gist (v)", (0..<3000).map { "'[\($0),\($0 + 1))'" }, seed: 1)
+    let query = "SELECT count(*) FROM found WHERE v >> (SELECT int4range(0, \(end)))"
+    #expect(twins.session.lines(query).last == "\(count)")
+    let plan = twins.session.lines("EXPLAIN ANALYZE " + query)
+    #expect(plan.contains { $0.contains(" fetched=\(fetched) ") }, "\(plan)")
   }
 
   /// The beginnings have wildcards and escapes of their own.

@@ -111,7 +111,7 @@ final class ListScanSource: TableSource {
     }
     list = maker.all(sieves)
     // What has to be gathered is so for all of the table, however little of it is searched.
-    if within != nil, try list?.gather(most: listing.mostGathered) == false { list = nil }
+    if within != nil || listing.mayBeMost, try list?.gather(most: listing.mostGathered) == false { list = nil }
     return list != nil
   }
 
