@@ -1,3 +1,4 @@
+internal import Platform
 internal import Storage
 internal import Syntax
 internal import Transactions
@@ -25,6 +26,8 @@ final class OverlapSearch {
   private var looker = ScanCursor()
   /// To fetch so many rows takes as long as to read an interval on each level.
   private static let fewEntries = 16
+  /// For more, a small group is read whole even by who must remember that.
+  private static let mostExactTargets = 64
 
   init?(_ path: AccessPath) throws(SQLError) {
     guard let overlapped = path.overlapped, let place = path.index?.overlapPlace else { return nil }
@@ -45,6 +48,7 @@ final class OverlapSearch {
       overlap.symbol, query.value(frame, &context), overlap.queryType, isOfAny: overlap.isOfAny,
       among: rangeColumn.type.id)
     guard sought.meetsEmpty || !sought.ends.isEmpty else { return [] }
+    if sought.ends.count > 1 { try StatementMemory.require(sought.ends.count * 256) }
     let targets = sought.ends.map { target($0, of: sought.type) }
     var ranges: [KeyRange] = []
     var counted = 0
@@ -55,7 +59,7 @@ final class OverlapSearch {
         let (group, hasNull) = try group(of: key)
         // In both kinds of index the empty ranges are first.
         if sought.meetsEmpty { ranges.append(KeyRange(lower: group + [KeyCodec.present], upper: Self.filled(group))) }
-        try add(targets, in: group, hasNull: hasNull, to: &ranges, transaction)
+        try add(targets, in: group, hasNull: hasNull, to: &ranges, transaction, context.stop)
         if ranges.count - counted >= 0x1000 {
           try StatementMemory.require((ranges.count - counted) * 128)
           counted = ranges.count
@@ -81,11 +85,24 @@ final class OverlapSearch {
   private static func filled(_ group: [UInt8]) -> [UInt8] { group + [KeyCodec.present, 1] }
 
   private func add(
-    _ targets: [Target], in group: [UInt8], hasNull: Bool, to ranges: inout [KeyRange], _ transaction: Transaction
+    _ targets: [Target], in group: [UInt8], hasNull: Bool, to ranges: inout [KeyRange], _ transaction: Transaction,
+    _ stop: StopView
   ) throws(SQLError) {
+    if targets.count == 1 { return try add(targets[0], in: group, hasNull: hasNull, to: &ranges, transaction) }
+    guard !targets.isEmpty else { return }
+    // A seek takes as long as a few rows. What a serializable transaction reads in vain may be conflicts without a reason.
+    let all = KeyRange(lower: Self.filled(group), upper: group + [KeyCodec.present, KeyCodec.afterAll])
+    if !transaction.isMindfulOfReads || targets.count > Self.mostExactTargets,
+      try key(at: 4 * targets.count, of: all, transaction) == nil
+    {
+      return ranges.append(all)
+    }
     let start = ranges.count
-    for target in targets { try add(target, in: group, hasNull: hasNull, to: &ranges, transaction) }
-    guard targets.count > 1 else { return }
+    for (place, target) in targets.enumerated() {
+      try stop.check()
+      if place % 128 == 127 { try StatementMemory.require(128 * SpanWindow.firstBytes.count * 128) }
+      try add(target, in: group, hasNull: hasNull, to: &ranges, transaction)
+    }
     // A range may meet several, and is to come once.
     let found = ranges[start...].sorted { $0.lower.lexicographicallyPrecedes($1.lower) }
     ranges.removeLast(found.count)

@@ -122,6 +122,9 @@ extension Planner {
     case .quantified(_, _, let function, _)
     where function.symbol.flatMap(Intrinsic.Comparison.init(symbol:))?.isLowerBound != nil:
       return 0.33
+    case .quantified(let subject, _, let function, _)
+    where subject.type.id.category == .range && function.symbol.map(SoughtRanges.isOneSided) == true:
+      return 0.33
     case .quantified(let subject, let array, _, false):
       // An array that is not known yet is a short list.
       let count = Double(elementCount(array) ?? 10)

@@ -130,7 +130,11 @@ extension Planner {
 
   /// For each group of a search for overlaps. Among spans that is a look for each level that has any; all are read where reads count.
   func overlapSeeks(_ path: AccessPath) -> Double {
-    path.overlapped == nil || path.index?.spanPlace == nil ? 1 : isSerializable ? 8 : 3
+    guard let overlap = path.overlapped else { return 1 }
+    // An array or a multirange of which nothing is known is a short list.
+    let isSeveral = overlap.isOfAny || overlap.queryType.category == .range && !TypeTable.isRange(overlap.queryType)
+    let count = isSeveral ? Double(max(elementCount(overlap.query) ?? 10, 1)) : 1
+    return count * (path.index?.spanPlace == nil ? 1 : isSerializable ? 8 : 3)
   }
 
   /// How many values the first columns have together, at most; infinitely many if that is not known.

@@ -5,8 +5,6 @@ package import Syntax
 package struct SoughtRanges {
   /// Both belong to it; null where there is none. They are borrowed from the query.
   package typealias Ends = (lower: Value, upper: Value)
-  /// Of more than these, one search from the first to the last is made.
-  private static let mostEnds = 64
 
   static let symbols: Set = ["&&", "-|-", "@>", "<@", "=", "<<", ">>", "&<", "&>"]
   /// Whether an operator may hold of most ranges, however short the query is.
@@ -34,11 +32,6 @@ package struct SoughtRanges {
     for value in isOfAny && !query.isNull ? try ArrayView(query.bytes).values : [query] where !value.isNull {
       if isSet { add(symbol, try RangeSet(value).spans) } else { ends.append((value, value)) }
     }
-    guard ends.count > Self.mostEnds else { return }
-    func outer(_ a: Value, _ b: Value, _ side: Int) -> Value {
-      a.isNull || b.isNull ? .null : own.order.compare(a, b) * side > 0 ? a : b
-    }
-    ends = [ends.reduce(ends[0]) { (outer($0.lower, $1.lower, -1), outer($0.upper, $1.upper, 1)) }]
   }
 
   private mutating func add(_ symbol: String, _ spans: [Span]) {

@@ -132,6 +132,7 @@ import Testing
     let conditions = [
       "d @> 1503", "d && '[200,230]'", "d -|- '[1000,1010)'", "d @> 2999 AND site = 'b'", "d @> 1503 AND room = 1",
       "d @> 77 AND site IN ('a', 'b') AND room IN (0, 2)", "d @> 1503 AND site = 'a' AND room IS NULL",
+      "d @> ANY ('{7001, 77, 78, 1503}'::int[]) AND site = 'a' AND room = 1", "d << '[30,31)' AND site = 'b'",
     ]
     for condition in conditions {
       let plan = session.lines("EXPLAIN SELECT id FROM t WHERE \(condition)")

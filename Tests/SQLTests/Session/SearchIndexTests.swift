@@ -328,7 +328,7 @@ import Testing
     var random = SeededRandomness(seed: seed)
     let values = (0..<1200).map { _ in Self.range(type, &random) }
     for keys in ["v", "(id % 2), v"] {
-      var twins = try Twins(type, index: "USING gist (\(keys))", values, seed: seed)
+      var twins = try Twins(type, index: "USING gist (\(keys))", values, seed: seed, setUp: "SET enable_seqscan = off;")
       for _ in 0..<40 {
         let others = (0...random.below(random.oneIn(8) ? 100 : 4)).map { _ in Self.range(type, &random) }
         let (list, symbol) = (
@@ -337,20 +337,34 @@ import Testing
         )
         let query = ["(SELECT \(others[0]))", "ANY (\(list))", "(SELECT range_agg(r) FROM unnest(\(list)) r)"]
         twins.compare(
-          "SELECT id FROM $ WHERE id % 2 = 1 AND v \(symbol) \(query[random.below(3)]) ORDER BY id", seed: seed)
+          "SELECT id FROM $ WHERE id % 2 = 1 AND v \(symbol) \(query[random.below(3)]) ORDER BY id + 0", seed: seed)
       }
-      #expect(twins.helped >= 10)
+      #expect(twins.helped >= 20)
     }
   }
 
+  @Test(arguments: [3, 300]) func whatLiesBetweenSeveralRangesIsNotFetched(_ count: Int) throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE EXTENSION btree_gist; CREATE TABLE t (room int, v int4range, EXCLUDE USING gist (room WITH =, v WITH &&));
+      INSERT INTO t SELECT 1, int4range(i, i + 1) FROM generate_series(1, 9000) i; ANALYZE; CREATE SEQUENCE fetched
+      """)
+    let times = "ARRAY(SELECT generate_series(1, 9000, \(9000 / count)))"
+    let query = "SELECT count(*) FROM t WHERE nextval('fetched') > 0 AND room = 1 AND v @> ANY (\(times))"
+    #expect(session.lines(query).last == "\(count)")
+    let fetched = try #require(session.lines("SELECT currval('fetched')").last.flatMap { Int($0) })
+    #expect((count...2 * count).contains(fetched))
+  }
+
   /// Which side has few ranges shows only when the statement runs.
-  @Test(arguments: [(2990, 10, 10), (10, 2990, 0)])
-  func aLongSideIsLeftToTheTable(_ end: Int, _ count: Int, _ fetched: Int) throws {
+  @Test(arguments: [(2990, 10, true), (10, 2990, false)])
+  func aLongSideIsLeftToTheTable(_ end: Int, _ count: Int, _ isByIndex: Bool) throws {
     let twins = try Twins("int4range", index: "USING gist (v)", (0..<3000).map { "'[\($0),\($0 + 1))'" }, seed: 1)
     let query = "SELECT count(*) FROM found WHERE v >> (SELECT int4range(0, \(end)))"
     #expect(twins.session.lines(query).last == "\(count)")
     let plan = twins.session.lines("EXPLAIN ANALYZE " + query)
-    #expect(plan.contains { $0.contains(" fetched=\(fetched) ") }, "\(plan)")
+    #expect(plan.contains { $0.contains("Lists:") && $0.contains(" fetched=0 ") != isByIndex }, "\(plan)")
   }
 
   /// The beginnings have wildcards and escapes of their own.
