@@ -14,6 +14,9 @@ extension Planner {
   private static let mostConditionsTried = 4
   /// What planning an arm takes: many are tried only where the other way costs more than that.
   private static let armCost = 300.0
+  /// What each of the other conditions adds to that, where there are more than a person would write.
+  private static let conditionCost = 30.0
+  private static let usualConditions = 32
 
   /// The cheapest way to read a table under `filters`: as a whole, along one index, or by an index for each arm of an OR.
   func read(
@@ -85,7 +88,9 @@ extension Planner {
       let condition = isGuard ? scan.guards[place] : filters[place - scan.guards.count]
       guard let arms = arms(of: condition, scan), !mustStop(after: arms.count * filters.count) else { continue }
       let toBeat = best?.cost ?? toBeat
-      guard arms.count <= Self.mostArmsTested || Double(arms.count) * Self.armCost < toBeat else { continue }
+      let ownCost = arms.count <= Self.mostArmsTested ? 0 : Self.armCost
+      let othersCost = Double(max(filters.count - Self.usualConditions, 0)) * Self.conditionCost
+      guard Double(arms.count) * (ownCost + othersCost) < toBeat else { continue }
       var (scan, rest) = (scan, filters)
       if isGuard { scan.guards.remove(at: place) } else { rest.remove(at: place - scan.guards.count) }
       // Estimates take much longer than a look at the indexes.

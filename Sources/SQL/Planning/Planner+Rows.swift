@@ -186,6 +186,7 @@ extension Planner {
     for index in node.aggregates.indices {
       let arguments = node.aggregates[index].call.arguments
       node.aggregates[index].call.arguments = arguments.map { folded($0, for: child.rows) }
+      node.aggregates[index].call.filter = node.aggregates[index].call.filter.map { folded($0, for: child.rows) }
     }
     node.saved = inner.intersection(node.input.slots).sorted()
     node.isRepeatable = node.sets.count > 2 && node.input.isRepeatable

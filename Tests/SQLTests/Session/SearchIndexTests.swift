@@ -365,6 +365,13 @@ import Testing
     #expect(twins.session.lines(query).last == "\(count)")
     let plan = twins.session.lines("EXPLAIN ANALYZE " + query)
     #expect(plan.contains { $0.contains("Lists:") && $0.contains(" fetched=0 ") != isByIndex }, "\(plan)")
+    // Long sides, then short ones, which are searched again after some were left out.
+    let join =
+      "SELECT count(*) FROM generate_series(0, 39) g, LATERAL (SELECT FROM found WHERE v >> int4range(0, "
+      + "CASE WHEN g < 5 THEN 1000 ELSE 2999 END) OFFSET 0) x"
+    #expect(twins.session.lines(join).last == "10035")
+    let lists = twins.session.lines("EXPLAIN ANALYZE " + join).first { $0.contains("Lists:") }
+    #expect(lists?.contains(" fetched=0 ") == false, "\(lists ?? "")")
   }
 
   /// The beginnings have wildcards and escapes of their own.

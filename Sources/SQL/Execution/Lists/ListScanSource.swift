@@ -43,6 +43,8 @@ final class ListScanSource: TableSource {
   /// Reads the table itself where the lists tell nothing.
   private var whole: TableScanSource?
   private var isWhole = false
+  /// After a list that proved to have most rows: how many searches are left out, and how many were the last time.
+  private var spared = (left: 0, last: 0)
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ listing: Listing, transaction: Transaction) throws(SQLError) {
     (self.listing, isStreamed) = (listing, listing.isStreamed)
@@ -70,7 +72,15 @@ final class ListScanSource: TableSource {
       guard let range = unsafe try within.ranges(frame, &context).first, let upper = range.upper else { return }
       (rest.lower, rest.upper) = (range.lower, upper)
     }
-    guard try !search() else { return }
+    if spared.left > 0 {
+      spared.left -= 1
+    } else if try search() {
+      spared.last = 0
+      return
+    } else if listing.mayBeMost {
+      // The next rows of a join may be like this one, and under EXISTS the table answers at once.
+      spared = (2 * spared.last + 1, 2 * spared.last + 1)
+    }
     isWhole = true
     if whole == nil {
       var plan = plan
@@ -210,6 +220,7 @@ final class ListScanSource: TableSource {
 
   override func close() {
     pause()
+    spared = (0, 0)
     found = []
     reader.close()
     intervals.close()
