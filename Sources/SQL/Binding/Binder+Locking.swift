@@ -63,6 +63,11 @@ extension Binder {
       case .distinct: try refuse(plan, "DISTINCT clause")
       case .window: try refuse(plan, "window functions")
       case .projectSet: try refuse(plan, "set-returning functions in the target list")
+      // Its tables' rows would stay unlocked. In a view they do in PostgreSQL, too.
+      case .setOperation(let node) where node.isWritten:
+        var readsTables = false
+        plan.forEachNode { if case .scan = $0 { readsTables = true } }
+        if readsTables { try refuse(plan, "UNION/INTERSECT/EXCEPT") }
       default: break
       }
       return plan

@@ -71,7 +71,7 @@ extension Binder {
     }
     var node = SetOperationNode(
       kind: operation.kind, all: operation.all, left: left.plan, leftColumns: [], right: right.plan, rightColumns: [],
-      slots: [])
+      slots: [], isWritten: !isStored && inlinedRoutines.isEmpty)
     var columns: [OutputColumn] = []
     for (l, r) in zip(left.columns, right.columns) {
       let (parts, type) = try resolver.unify([l.expression, r.expression], name)

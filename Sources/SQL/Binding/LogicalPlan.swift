@@ -194,6 +194,8 @@ package struct SetOperationNode: Sendable {
   package var right: LogicalPlan
   package var rightColumns: [TypedExpression]
   package var slots: [FrameSlot]
+  /// Whether the statement itself has it, and no view or function.
+  package var isWritten: Bool
 }
 
 package struct FunctionScanNode: Sendable {

@@ -49,7 +49,4 @@ struct CatalogSelection {
   var publications: [PublicationDescriptor] {
     entries.compactMap { if case .publication(let publication) = $0.record { publication } else { nil } }
   }
-  var subscriptions: [SubscriptionDescriptor] {
-    entries.compactMap { if case .subscription(let subscription) = $0.record { subscription } else { nil } }
-  }
 }

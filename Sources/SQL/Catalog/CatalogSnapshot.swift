@@ -5,7 +5,7 @@ package import Values
 // The catalog as one transaction sees it: immutable, shared by all sessions that see the same version.
 //
 // Each is made of an older one, with which it shares what a change has not touched: a definition takes time by what names its
-// objects, however many other relations and functions there are. Schemas, roles, types and operators are lists, made anew when one
+// objects, however many other relations and functions there are. Schemas, roles, types, operators and subscriptions are lists, made anew when one
 // of their kind changes.
 
 /// Every object of the database at one version of the catalog.
@@ -35,6 +35,8 @@ package final class CatalogSnapshot: Sendable {
   let hasTypeFunctions: Bool
   /// Operators and casts of the user's.
   package let signs: [RoutineDescriptor]
+  /// By their numbers. A server looks at them every second.
+  package let subscriptions: [SubscriptionDescriptor]
   /// Those of applications' own, by their numbers.
   let searchConfigurations: [UInt32: TextConfiguration]
   /// Whether an extension has brought a type.
@@ -134,6 +136,10 @@ package final class CatalogSnapshot: Sendable {
     let signs = changed(old?.signs, \.id) { if case .routine(let sign) = $0, sign.isSign { sign } else { nil } }
     self.signs = signs ?? old?.signs ?? []
     searchConfigurations = signs.map { TextConfiguration.own($0) } ?? old?.searchConfigurations ?? [:]
+
+    subscriptions =
+      changed(old?.subscriptions, \.id) { if case .subscription(let one) = $0 { one } else { nil } }
+      ?? old?.subscriptions ?? []
 
     let types = changed(old?.types, \.id) { if case .type(let type) = $0 { type } else { nil } }
     self.types = types ?? old?.types ?? []

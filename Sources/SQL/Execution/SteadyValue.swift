@@ -71,7 +71,7 @@ final class SteadyValue: @unchecked Sendable {
       case .constant, .parameter, .array, .coalesce, .nullif: false
       case .column(let slot): round?.own.contains(slot) ?? true
       case .call(let function, _), .cast(_, .function(let function)):
-        !isBuiltIn(function) && (!inCondition || function.volatility == .volatile)
+        !function.isBuiltIn && (!inCondition || function.volatility == .volatile)
       case .cast: false
       default: true
       }
@@ -88,17 +88,6 @@ final class SteadyValue: @unchecked Sendable {
     case .cast(_, .relabel): false
     case .cast: !(ValueOrder(part.type.id)?.kind == .int || ValueOrder(part.type.id)?.kind == .double)
     default: false
-    }
-  }
-
-  /// Whether it comes down to built-in functions that are not volatile.
-  private static func isBuiltIn(_ function: ScalarFunction) -> Bool {
-    guard let body = function.inlined else { return function.routine == 0 && function.volatility != .volatile }
-    return !body.contains { part in
-      switch part.node {
-      case .call(let inner, _), .cast(_, .function(let inner)): !isBuiltIn(inner)
-      default: false
-      }
     }
   }
 

@@ -36,11 +36,11 @@ final class PartitionPruner {
     self.isNullAsked = isNullAsked
   }
 
-  /// The places where nothing but constants is asked.
-  func constantPlaces() throws(SQLError) -> Set<Int> {
+  /// The places while the statement is planned.
+  func places(by forecast: Forecast) throws(SQLError) -> Set<Int> {
     let arena = Arena(initialBytes: 256)
     defer { withExtendedLifetime(arena) {} }
-    var context = EvaluationContext(arena: arena)
+    var context = forecast.makeContext(arena)
     return try places(ValueBuffer(1), &context)
   }
 

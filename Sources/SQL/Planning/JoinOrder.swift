@@ -47,8 +47,11 @@ package struct JoinOrder {
       package var relation: Int
       /// Its different values.
       package var distinct: Double
-      package init(_ relation: Int, distinct: Double) {
+      /// The fraction of the relation's rows that have one.
+      package var present: Double
+      package init(_ relation: Int, distinct: Double, present: Double = 1) {
         self.relation = relation
+        self.present = present
         self.distinct = max(distinct, 1)
       }
     }
@@ -121,7 +124,7 @@ package struct JoinOrder {
     for known in classes where (known.relations & set).nonzeroBitCount > 1 {
       var least = Double.infinity
       for member in known.members where bit(member.relation) & set != 0 {
-        rows /= member.distinct
+        rows *= member.present / member.distinct
         least = min(least, member.distinct)
       }
       rows *= least

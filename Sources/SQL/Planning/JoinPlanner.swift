@@ -85,7 +85,10 @@ final class JoinPlanner {
   /// What a condition leaves of the rows that the relations' own conditions let through.
   private func selectivity(ofCondition index: Int) -> Double {
     let condition = cluster.conditions[index]
-    if condition.expression.anyComparison != nil {
+    if let (comparison, a, b) = condition.expression.anyComparison {
+      if comparison == .equal, let one = planner.spread(of: a), let other = planner.spread(of: b) {
+        return 1 / max(one.distinct, other.distinct, 1)
+      }
       // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
       let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
       let before = nearby.filter { $0.relations == condition.relations }.map(\.expression)
@@ -119,15 +122,26 @@ final class JoinPlanner {
     }
   }
 
+  /// The fraction of a relation's rows that have a value in a column. Its conditions may choose those that have.
+  private func present(_ column: TypedExpression, in relation: Int) -> Double {
+    let leaf = cluster.leaves[relation]
+    guard case .scan(let scan) = leaf.plan, let present = planner.spread(of: column)?.present, present < 0.9,
+      column.withoutRelabel.columnSlot.map(scan.columnSlots.contains) == true
+    else { return 1 }
+    if leaf.filters.isEmpty, scan.guards.isEmpty { return present }
+    guard let sample = planner.sample(of: scan), sample.canTry(column), let values = sample.column(column),
+      case let (passing, _, untried) = sample.hits(leaf.filters.map(planner.foreseen)), untried.isEmpty,
+      passing.rowCount >= SampledTable.leastRows
+    else { return 1 }
+    return Double((passing & values.present).rowCount + 1) / Double(passing.rowCount + 1)
+  }
+
   private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?) -> JoinOrder.Class {
     let counts = known.members.map { chosen?.distinct.ofPassing ?? distinctValues($0.column) }
     return JoinOrder.Class(
       zip(known.members, counts).map { member, count in
-        if let count { return .init(member.leaf, distinct: count) }
-        // Nothing is known of a partitioned table's columns. Mostly they refer to what they are joined with.
-        let isPartitioned = cluster.leaves[member.leaf].plan.scannedTable?.table.isPartitioned == true
-        let most = isPartitioned ? counts.compactMap(\.self).max() : nil
-        return .init(member.leaf, distinct: min(bases[member.leaf].rows, most ?? .infinity))
+        guard let count else { return .init(member.leaf, distinct: bases[member.leaf].rows) }
+        return .init(member.leaf, distinct: count, present: chosen == nil ? present(member.column, in: member.leaf) : 1)
       })
   }
 
@@ -136,7 +150,7 @@ final class JoinPlanner {
     let base = bases[index]
     let table = leaf.plan.scannedTable
     var relation = JoinOrder.Relation(
-      rows: base.rows, cost: base.cost, total: table.map { planner.rows($0.table) } ?? base.rows, kind: leaf.kind)
+      rows: base.rows, cost: base.cost, total: table.map(planner.rows(of:)) ?? base.rows, kind: leaf.kind)
     relation.isRepeated = leaf.isLateral
     relation.requires = cluster.relations(leaf.reads) & ~bit(index)
     if leaf.kind != .inner {
@@ -197,15 +211,20 @@ final class JoinPlanner {
         continue
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
-      var kept = min(distinctValues(inner) ?? base.rows, max(base.rows, 1))
+      let (asking, asked) = (single(cluster.relations(planner.slots(outer))), single(cluster.relations(leaf.slots)))
+      // Nulls find nothing, and are not found.
+      covered *= asking.map { present(outer, in: $0) } ?? 1
+      let found = asked.map { present(inner, in: $0) } ?? 1
+      partners *= found
+      var kept = min(distinctValues(inner) ?? base.rows, max(base.rows * found, 1))
       // In any other column a few values, as a large tenant's, may be those of most rows.
       let isUnique = leaf.kind != .left && planner.isKey(outer.withoutRelabel)
       if isUnique, kept > 1 { kept = min(kept, planner.mostValues(of: inner, in: leaf)) }
-      if let asked = distinctValues(outer) {
-        covered *= min(1, kept / max(asked, 1))
-        if isUnique { byOneKey = min(byOneKey, max(kept, 1) / max(asked, 1)) }
+      if let keys = distinctValues(outer) {
+        covered *= min(1, kept / max(keys, 1))
+        if isUnique { byOneKey = min(byOneKey, max(kept, 1) / max(keys, 1)) }
       } else {
-        let rows = single(cluster.relations(planner.slots(outer))).map { bases[$0].rows } ?? 1
+        let rows = asking.map { bases[$0].rows } ?? 1
         covered *= min(0.5, kept / max(1, min(rows, 200)))
       }
       partners /= max(kept, 1)

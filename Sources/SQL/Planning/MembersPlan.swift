@@ -6,6 +6,8 @@ package struct MembersPlan: Sendable {
     package var plan: PlanNode
     /// What must hold for it to be read at all.
     package var tests: [PartitionTest] = []
+    /// How likely that is.
+    package var chance = 1.0
   }
   package var parts: [Part] = []
   package var pruning: [PartitionPruning] = []
@@ -14,12 +16,12 @@ package struct MembersPlan: Sendable {
   /// What is kept of each part's next row then.
   package var saved: [FrameSlot] = []
 
-  /// Whether the pruning that all parts go by first leaves one partition.
-  var choosesOne: Bool {
-    guard let first = pruning.first, first.alternatives.isEmpty else { return false }
-    return first.path.equal.count == first.map.columns.count && first.path.equal.allSatisfy(\.isSingle)
-      && parts.allSatisfy { $0.tests.first?.pruning == 0 }
-  }
+  /// What is expected of the parts together.
+  func expected(_ figure: (PlanNode) -> Double) -> Double { parts.reduce(0) { $0 + $1.chance * figure($1.plan) } }
+
+  /// Where none would be left now, the time for one may come while the plan is kept.
+  var rows: Double { max(expected(\.rows), min(1, parts.reduce(0) { $0 + $1.plan.rows })) }
+  var cost: Double { (pruning.isEmpty ? 0 : Planner.Cost.seek) + expected(\.cost) + rows * Planner.Cost.output }
 }
 
 /// Whether a partition is among those that a table's conditions leave when the statement runs.

@@ -314,8 +314,10 @@ package struct PlannedStatement: Sendable {
   package var relations: Set<ObjectID>
   /// The greatest of the user's functions that are called.
   package var routineVolatility = Volatility.immutable
-  /// Whether parameters stand where their values could change the plan.
-  package var comparesParameters = false
+  /// Whether parameters or settings stand where their values could change the plan.
+  package var dependsOnValues = false
+  /// Those of them that it takes for average ones, and that may not be.
+  var frequentValues: [FrequentValues] = []
   /// The tables of FOR UPDATE and its kin.
   package var tablesOfLocks: [ObjectID] = []
   /// Whether it names `xmin` or `synod_version`.

@@ -86,13 +86,8 @@ extension PlannedStatement {
     let keys = (path.index ?? table.primaryIndex)?.keys.prefix(path.equal.count) ?? []
     guard let known = statistics.find(table.storage), known.rows > mostRows else { return !keys.isEmpty }
     return keys.contains { key in
-      guard let place = key.column.map({ $0 - 1 }), let distinct = known.distinct(place),
-        let order = ValueOrder(table.columns[place].type.id), known.rows <= mostRows * distinct
-      else { return false }
-      // No value stands out in the sample by more than chance has it.
-      let rows = known.sample.rows
-      let most = known.sample.columns.column(place, of: table, order, rows).mostEqual
-      return Double(most) <= 5 + 3 * Double(rows.count) / distinct
+      guard let place = key.column.map({ $0 - 1 }), let distinct = known.distinct(place) else { return false }
+      return known.rows <= mostRows * distinct && known.frequentValues(place, of: table).isEmpty
     }
   }
 }

@@ -33,7 +33,7 @@ extension Planner {
   /// With constants for the parameters whose values are known, but for long ones: trying those on samples takes too long.
   func withValues(_ expression: TypedExpression) -> TypedExpression {
     guard expression.hasParameter else { return expression }
-    comparesParameters = true
+    dependsOnValues = true
     guard let values else { return expression }
     return expression.rewritten { part in
       guard case .parameter(let number) = part.node, part.type.id != .unknown, part.type.id != .record,

@@ -5,7 +5,7 @@ internal import Values
 extension Planner {
   /// The fraction of a table's rows that satisfy all of `conditions`: tried on its sample as far as that goes.
   func fraction(_ conditions: [TypedExpression], of scan: TableScan) -> Double {
-    let conditions = withOwnSidesFirst(conditions, scan.columnSlots)
+    let conditions = withOwnSidesFirst(conditions.map(foreseen), scan.columnSlots)
     guard !conditions.isEmpty, let sample = sample(of: scan), sample.count >= SampledTable.leastRows else {
       return selectivity(together: conditions)
     }
@@ -48,7 +48,7 @@ extension Planner {
     // Where there is nothing to order, a rough idea is enough: the statement may take less time than a look at all rows.
     let most = binder.scannedTables.count > 1 ? 1024 : 256
     let sample = SampledTable(
-      known(scan.table), scan.table, at: scan.base, format: binder.resolver.format, most: most,
+      known(scan.table), scan.table, at: scan.base, forecast: forecast, most: most,
       isGuarded: !scan.guards.isEmpty)
     samples[scan.table.id, default: [:]][scan.base] = .some(sample)
     return sample
@@ -102,8 +102,10 @@ extension Planner {
     if let (comparison, left, right) = condition.anyComparison {
       switch comparison {
       case .equal:
-        if let distinct = distinctValues(left) ?? distinctValues(right, beside: left) { return 1 / max(distinct, 1) }
-        return 0.005
+        if let spread = spread(of: left) { return spread.shareOfValue }
+        guard let share = spread(of: right)?.shareOfValue else { return 0.005 }
+        // Few values on one side do not make those of `lower(name)` few.
+        return left.contains(\.isColumn) && !left.withoutRelabel.isColumn ? min(share, 0.005) : share
       case .notEqual: return 0.995
       default: return 0.33
       }
@@ -115,7 +117,7 @@ extension Planner {
     case .not(let part): return 1 - selectivity(part)
     case .isNull(_, let negated): return negated ? 0.99 : 0.01
     case .inList(let subject, let list, _, let negated):
-      let one = distinctValues(subject).map { 1 / max($0, 1) } ?? 0.005
+      let one = spread(of: subject)?.shareOfValue ?? 0.005
       let all = min(1, one * Double(list.count))
       return negated ? 1 - all : all
     case .isTruth(let part, .isTrue, let negated): return negated ? 1 - selectivity(part) : selectivity(part)
@@ -128,7 +130,7 @@ extension Planner {
     case .quantified(let subject, let array, _, false):
       // An array that is not known yet is a short list.
       let count = Double(elementCount(array) ?? 10)
-      return min(1, count / max(distinctValues(subject) ?? 200, 1))
+      return min(1, count * (spread(of: subject)?.shareOfValue ?? 0.005))
     case .quantified: return 0.05
     case .isDistinct(let a, let b, true): return 1 / max([a, b].compactMap(distinctValues).max() ?? 200, 1)
     case .call(let function, let operands):
@@ -141,27 +143,6 @@ extension Planner {
       return 0.33
     default: return 0.33
     }
-  }
-
-  /// The number of distinct values of a column; nil if the expression is none or nothing is known.
-  func distinctValues(_ expression: TypedExpression) -> Double? {
-    guard let slot = expression.withoutRelabel.columnSlot, let (table, place) = tableColumn(slot) else { return nil }
-    if table.uniquePlaces.contains(place) { return rows(table) }
-    if let assumed = assumedDistinct[slot] { return assumed }
-    // Counting has a table looked at of which nothing is known. One that is partitioned has no rows to look at.
-    if !table.isPartitioned { _ = rows(table) }
-    return known(table)?.distinct(place)
-  }
-
-  /// Few values on one side of an equality do not make those of `lower(name)` few.
-  private func distinctValues(_ column: TypedExpression, beside other: TypedExpression) -> Double? {
-    distinctValues(column).map { other.contains(\.isColumn) && !other.withoutRelabel.isColumn ? max($0, 200) : $0 }
-  }
-
-  /// How many rows of its table have one value of a column; nil if the expression is none or nothing is known.
-  func peers(in column: TypedExpression) -> Double? {
-    guard let (table, _) = column.withoutRelabel.columnSlot.flatMap(tableColumn) else { return nil }
-    return distinctValues(column).map { rows(table) / max($0, 1) }
   }
 
   /// Whether it is a column that is unique in its table.

@@ -16,12 +16,17 @@ extension Planner {
       hasTooManyMembers = true
       return PlanNode(.empty, rows: 0, cost: 0)
     }
+    var planned: [TableDescriptor] = []
     for (table, tests) in leaves {
       if mustStop(after: 64) { break }
       let node = member(table, of: scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
       if case .empty = node.kind { continue }
       plan.parts.append(MembersPlan.Part(plan: node, tests: tests))
+      planned.append(table)
     }
+    weigh(&plan, planned)
+    let read = zip(planned, plan.parts).filter { $1.chance > 0 }.map(\.0)
+    noteRead(read.isEmpty ? planned : read, by: scan)
     guard let first = plan.parts.first else { return PlanNode(.empty, rows: 0, cost: 0) }
     if plan.parts.count == 1, first.tests.isEmpty { return first.plan }
     if !wanted.isEmpty {
@@ -31,17 +36,55 @@ extension Planner {
       let saved = needed.intersection(LogicalPlan.scan(scan).slots)
       if let node = merged(ordered, wanted, saved: saved, follows: isReverse != nil) { return node }
     }
-    let rows = plan.parts.reduce(0) { $0 + $1.plan.rows }
-    return PlanNode(.members(plan), rows: rows, cost: cost(of: plan) + rows * Cost.output)
+    return PlanNode(.members(plan), rows: plan.rows, cost: plan.cost)
   }
 
-  /// Where one partition is chosen when the statement runs, a large one is likelier than a small one.
-  private func cost(of plan: MembersPlan) -> Double {
-    let all = plan.parts.reduce(0) { $0 + $1.plan.cost }
-    guard plan.choosesOne else { return all }
-    var costs: [Int: Double] = [:]
-    for part in plan.parts { costs[part.tests[0].place, default: 0] += part.plan.cost }
-    return Cost.seek + costs.values.sorted().reduce(0) { $0 + $1 * $1 } / max(all, 1)
+  /// Tells the parts how likely they are to be left when the statement runs. Each part is that of one of `tables`.
+  private func weigh(_ plan: inout MembersPlan, _ tables: [TableDescriptor]) {
+    guard !plan.pruning.isEmpty else { return }
+    var sizes = [[Int: Double]](repeating: [:], count: plan.pruning.count)
+    for (part, table) in zip(plan.parts, tables) {
+      for test in part.tests { sizes[test.pruning][test.place, default: 0] += rows(table) }
+    }
+    let chances = zip(plan.pruning, sizes).map { pruning, sizes -> [Int: Double] in
+      if let left = foreseenPlaces(pruning) {
+        return Dictionary(uniqueKeysWithValues: sizes.keys.map { ($0, left.contains($0) ? 1 : 0) })
+      }
+      // A key that is not known yet is likelier to lie in a large partition than in a small one.
+      let (keys, all) = (([pruning] + pruning.alternatives).reduce(0) { $0 + openKeys($1.path) }, sizes.values.sorted())
+      let total = all.reduce(0, +)
+      return sizes.mapValues { min(1, keys * $0 / total) }
+    }
+    for place in plan.parts.indices {
+      // Two conditions on one table's key may be one, told twice.
+      var least: [ObjectID?: Double] = [:]
+      for test in plan.parts[place].tests {
+        let table = plan.pruning[test.pruning].map.partitions.first
+        least[table] = min(least[table] ?? 1, chances[test.pruning][test.place] ?? 1)
+      }
+      plan.parts[place].chance = least.values.sorted().reduce(1, *)
+    }
+  }
+
+  /// The partitions that would be left if the statement ran now, as for `made > now() - interval '1 day'`.
+  private func foreseenPlaces(_ pruning: PartitionPruning) -> Set<Int>? {
+    let conditions = ([pruning] + pruning.alternatives).flatMap(\.path.conditions)
+    guard pruning.isInitial, !conditions.contains(where: { $0.contains { !$0.isForeseeableStep } }),
+      values != nil || !conditions.contains(where: \.readsSettings)
+    else { return nil }
+    return try? PartitionPruner(pruning).places(by: forecast)
+  }
+
+  /// How many keys a path names by values that are no constants; infinity if it names none so.
+  private func openKeys(_ path: AccessPath) -> Double {
+    guard !path.equal.allSatisfy({ isConstant($0) }) else { return .infinity }
+    return path.equal.reduce(1) { keys, bound in
+      switch bound {
+      case .anyOf(let list): keys * Double(list.count)
+      case .anyElement(let array): keys * Double(elementCount(array) ?? 10)
+      case .equal, .isNull: keys
+      }
+    }
   }
 
   /// The tables below `table` that hold rows which may satisfy the conditions.
@@ -83,10 +126,12 @@ extension Planner {
     own.table = table
     own.isOnly = true
     own.isMember = true
-    guard let places = RowShape(table, in: scan.table).places else {
-      return plan(.scan(own), needed: needed, filters: filters, wanted: wanted, limit: limit)
-    }
-    own.base = memberSlots(table, of: scan)
+    let places = RowShape(table, in: scan.table).places
+    if places != nil { own.base = memberSlots(table, of: scan) }
+    let around = plannedMember
+    plannedMember = (own.base, table)
+    defer { plannedMember = around }
+    guard let places else { return plan(.scan(own), needed: needed, filters: filters, wanted: wanted, limit: limit) }
     var items: [(slot: FrameSlot, expression: TypedExpression)] = []
     for (place, other) in places.enumerated() {
       guard let other else { continue }
@@ -176,7 +221,7 @@ extension Planner {
       pruning.path = constantPart(of: pruning.path)
       let isComplete = map.strategy != .hash || pruning.path.equal.count == map.columns.count
       if !pruning.path.equal.isEmpty || pruning.path.lower != nil || pruning.path.upper != nil, isComplete,
-        let found = try? PartitionPruner(pruning).constantPlaces()
+        let found = try? PartitionPruner(pruning).places(by: forecast)
       {
         keep(found)
       }

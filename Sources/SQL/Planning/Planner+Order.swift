@@ -66,11 +66,10 @@ extension Planner {
       members.parts[place].plan = sorted(part.plan, wanted, saved: saved)
     }
     if !follows { (members.order, members.saved) = (wanted, saved.sorted()) }
-    let plans = members.parts.map(\.plan)
-    let rows = plans.reduce(0) { $0 + $1.rows }
+    let startup = follows ? members.parts.first { $0.chance > 0 }.map { $0.chance * $0.plan.startup } : nil
     return PlanNode(
-      .members(members), rows: rows, startup: plans.prefix(follows ? 1 : plans.count).reduce(0) { $0 + $1.startup },
-      cost: plans.reduce(0) { $0 + $1.cost } + rows * Cost.output, order: wanted)
+      .members(members), rows: members.rows, startup: startup ?? members.expected(\.startup), cost: members.cost,
+      order: wanted)
   }
 }
 

@@ -109,7 +109,7 @@ extension Planner {
     guard way.cost > 2 * Cost.leastRows, let filter = way.filter, way.path.listing == nil,
       way.path.index?.predicate == nil, let sample = sample(of: scan)
     else { return 0 }
-    return sample.lead(before: filter.conjuncts, within: way.path.conditions, along: key)
+    return sample.lead(before: filter.conjuncts.map(foreseen), within: way.path.conditions.map(foreseen), along: key)
   }
 
   /// What it may cost that the rows which pass a filter are not spread evenly over the order, where another way need not test so

@@ -70,7 +70,16 @@ final class Planner {
   var askedSubqueries: Set<Int> = []
   /// What the parameters are, where the plan is for one execution.
   let values: ParameterValues?
-  var comparesParameters = false
+  /// What some parameters and settings are taken for, in estimates: see `FrequentValues`.
+  var assumed: [AssumedValue] = []
+  /// See `PlannedStatement.dependsOnValues`.
+  var dependsOnValues = false
+  let forecast: Forecast
+  /// The partitions and children that scans read, by where their columns begin, and the one that is being planned.
+  var readMembers: [FrameSlot: ReadMembers] = [:]
+  var plannedMember: (base: FrameSlot, table: TableDescriptor)?
+  /// The expressions of indexes, by table and by where its columns begin.
+  var computedKeys: [ObjectID: [FrameSlot: [(expression: TypedExpression, isUnique: Bool)]]] = [:]
   /// A foreign key mostly asks for values that few rows have, or none, however common the average one is.
   var seeksRareValues = false
   /// Whether a table that was asked for has any, and whether a plan is being made that fetches them late.
@@ -97,10 +106,11 @@ final class Planner {
 
   /// - Parameter rowCount: the rows of a table of which nothing is known.
   init(
-    binder: Binder, statistics: StatisticsStore, values: ParameterValues?,
+    binder: Binder, statistics: StatisticsStore, values: ParameterValues?, forecast: Forecast,
     rowCount: @escaping (TableDescriptor) -> Double
   ) {
     self.values = values
+    self.forecast = forecast
     self.binder = binder
     self.statistics = statistics
     self.rowCount = rowCount
@@ -224,11 +234,13 @@ final class Planner {
     var isOnlyRead = if case .query = body { true } else { false }
     for table in commons { if case .modification = table.body { isOnlyRead = false } }
     let subqueries = plannedSubqueries(isOnlyRead: isOnlyRead)
-    return PlannedStatement(
+    var planned = PlannedStatement(
       body: body, columns: columns, slotTypes: binder.slotTypes, parameterTypes: binder.resolver.parameterTypes,
       subqueries: subqueries, commonTables: commons, relations: binder.relationsUsed,
       routineVolatility: binder.routineVolatility,
-      comparesParameters: comparesParameters, tablesOfLocks: tablesOfLocks, readsRowVersions: binder.readsRowVersions)
+      dependsOnValues: dependsOnValues, tablesOfLocks: tablesOfLocks, readsRowVersions: binder.readsRowVersions)
+    planned.frequentValues = frequentValues(of: planned)
+    return planned
   }
 
   func planned(_ modification: BoundModification) -> PlannedModification {

@@ -53,7 +53,8 @@ extension TypedExpression {
 
   var isNeverTrue: Bool { constantValue == .bool(false) || constantValue == .null }
 
-  var hasParameter: Bool { contains { if case .parameter = $0.node { true } else { false } } }
+  var isBareParameter: Bool { if case .parameter = node { true } else { false } }
+  var hasParameter: Bool { contains(\.isBareParameter) }
 
   static func conjunction(_ parts: [TypedExpression]) -> TypedExpression? {
     parts.count <= 1 ? parts.first : TypedExpression(.and(parts), .bool)

@@ -22,9 +22,9 @@ extension SampleRows {
 
 /// The values of one column of a sample, as numbers: constants are compared with them without decoding a row.
 struct SampleColumn {
-  private let order: ValueOrder
+  fileprivate let order: ValueOrder
   /// Integers, dates and times themselves; of other values a hash.
-  private let numbers: [Int64]
+  fileprivate let numbers: [Int64]
   /// Of texts, their first eight bytes; else empty.
   private let heads: [UInt64]
   /// The rows that have a value.
@@ -124,18 +124,55 @@ struct SampleColumn {
     return max(up, down) > 20 * min(up, down) + 8 ? (up - down).signum() : 0
   }
 
-  /// How many rows have the most frequent value.
-  var mostEqual: Int {
-    var counts: [Int64: Int] = [:]
-    for row in numbers.indices where present.has(row) { counts[numbers[row], default: 0] += 1 }
-    return counts.values.max() ?? 0
-  }
-
   @inline(__always) private func rows(where holds: (Int64) -> Bool) -> SampleRows {
     present & SampleRows(first: numbers.count) { holds(numbers[$0]) }
   }
+}
 
-  fileprivate func isFor(_ order: ValueOrder) -> Bool { self.order == order }
+/// The different values of one column of a sample.
+struct SampleValues {
+  struct Frequent: Sendable {
+    let value: Datum
+    /// Of all rows.
+    let share: Double
+  }
+  private static let mostFrequent = 32
+  /// So many rows have one value by chance.
+  static let fewRows = 5
+
+  fileprivate let order: ValueOrder
+  /// As in `SampleColumn`, in their order.
+  private let numbers: [Int64]
+  /// Those of more than a few rows, the most frequent first.
+  let frequent: [Frequent]
+  var count: Int { numbers.count }
+
+  fileprivate init(_ column: SampleColumn, _ rows: [[UInt8]], _ table: TableDescriptor, place: Int) {
+    var seen: [Int64: (row: Int, count: Int)] = [:]
+    for row in column.numbers.indices where column.present.has(row) {
+      seen[column.numbers[row], default: (row, 0)].count += 1
+    }
+    let decoder = RowDecoder(table.layout, columns: [place])
+    let values = ValueBuffer(table.columns.count)
+    let first = seen.values.filter { $0.count > Self.fewRows }.sorted { ($1.count, $0.row) < ($0.count, $1.row) }
+    frequent = first.prefix(Self.mostFrequent).compactMap { found in
+      Bytes.with(rows[found.row]) { bytes in
+        guard unsafe (try? decoder.decodeUncut(bytes, into: values.base)) == true else { return nil }
+        return Frequent(value: Datum(values[place]), share: Double(found.count) / Double(rows.count))
+      }
+    }
+    (order, numbers) = (column.order, seen.keys.sorted())
+  }
+
+  /// How many of them another sample has, too.
+  func count(sharedWith other: SampleValues) -> Int {
+    var (count, next) = (0, 0)
+    for number in numbers {
+      while next < other.numbers.count, other.numbers[next] < number { next += 1 }
+      if next < other.numbers.count, other.numbers[next] == number { count += 1 }
+    }
+    return count
+  }
 }
 
 /// How much of one column the rows of a sample lack.
@@ -146,9 +183,11 @@ struct SampleCut {
   var sizeBytes = 0.0
 }
 
-/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each, texts twice that.
+/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each, texts twice that, and as much for their different values.
 final class SampleColumns: Sendable {
   private let known = Mutex<[Int: SampleColumn]>([:])
+  private let different = Mutex<[Int: SampleValues]>([:])
+  private let computed = Mutex<[(key: TypedExpression, column: TableStatistics.Column?)]>([])
   private let cuts = Mutex<[Int: SampleCut]>([:])
   private let trends = Mutex<[SIMD2<Int>: Int]>([:])
   private let vectors = Mutex<[(call: TypedExpression, values: [Datum])]>([])
@@ -163,6 +202,25 @@ final class SampleColumns: Sendable {
     }
     let values = compute()
     vectors.withLock { $0 = $0.suffix(3) + [(call, values)] }
+    return values
+  }
+
+  /// What the expression of an index has for values. Those of the last eight are kept.
+  ///
+  /// - Parameter key: over the places of the columns.
+  func column(computedBy key: TypedExpression, _ compute: () -> TableStatistics.Column?) -> TableStatistics.Column? {
+    if let known = computed.withLock({ $0.first { $0.key.isSame(as: key) } }) { return known.column }
+    let column = compute()
+    computed.withLock { $0 = $0.suffix(7) + [(key, column)] }
+    return column
+  }
+
+  /// Nil of a type without an order.
+  func values(_ place: Int, of table: TableDescriptor, _ rows: [[UInt8]]) -> SampleValues? {
+    guard let order = ValueOrder(table.columns[place].type.id) else { return nil }
+    if let values = different.withLock({ $0[place] }), values.order == order { return values }
+    let values = SampleValues(column(place, of: table, order, rows), rows, table, place: place)
+    different.withLock { $0[place] = values }
     return values
   }
 
@@ -192,7 +250,7 @@ final class SampleColumns: Sendable {
 
   func column(_ place: Int, of table: TableDescriptor, _ order: ValueOrder, _ rows: [[UInt8]]) -> SampleColumn {
     // A column may have got another type that is stored alike.
-    if let column = known.withLock({ $0[place] }), column.isFor(order) { return column }
+    if let column = known.withLock({ $0[place] }), column.order == order { return column }
     let column = SampleColumn(rows, table, place: place, order)
     known.withLock { $0[place] = column }
     return column

@@ -4,7 +4,7 @@ internal import Values
 //
 // A predicate becomes a bit for each row of the sample: then any conjunction of predicates is an AND of bits, and columns that
 // go together are counted together. Only predicates over the table's own columns and constants can be tried; what depends on
-// parameters, subqueries or functions of the user's is estimated by formulas (Planner.selectivity).
+// parameters, settings, subqueries or functions that are called is estimated by formulas (Planner.selectivity).
 
 /// The sample of one scanned table, with what was tried on it.
 final class SampledTable {
@@ -15,6 +15,11 @@ final class SampledTable {
     var program: (test: CompiledExpression, decoder: RowDecoder)?
     var tried = SampleRows.zero
     var holds = SampleRows.zero
+    /// How many rows it has failed for, less those that it has not.
+    var failures = 0
+
+    /// Whether it says nothing of the rows, as when it needs more than a `Forecast` has.
+    var isVoid: Bool { failures > 4 }
   }
 
   /// A row fails a predicate over a column that it lacks. Where more of them lack it, the sample says nothing.
@@ -27,7 +32,7 @@ final class SampledTable {
   let isWhole: Bool
   private let table: TableDescriptor
   private let base: FrameSlot
-  private let format: TextFormat
+  private let forecast: Forecast
   private let isGuarded: Bool
   private lazy var values = ValueBuffer(base + table.columns.count)
   private lazy var arena = Arena(initialBytes: 256)
@@ -43,7 +48,7 @@ final class SampledTable {
   ///   - most: how many rows are looked at for each predicate.
   ///   - isGuarded: policies hide rows. As in PostgreSQL, only comparisons are then estimated by them.
   init?(
-    _ statistics: TableStatistics?, _ table: TableDescriptor, at base: FrameSlot, format: TextFormat, most: Int,
+    _ statistics: TableStatistics?, _ table: TableDescriptor, at base: FrameSlot, forecast: Forecast, most: Int,
     isGuarded: Bool
   ) {
     guard let statistics, !statistics.isStale, case let sample = statistics.sample, !sample.rows.isEmpty else {
@@ -54,15 +59,16 @@ final class SampledTable {
     isWhole = Double(count) >= max(statistics.rows * 0.9, statistics.counted)
     self.table = table
     self.base = base
-    self.format = format
+    self.forecast = forecast
     self.isGuarded = isGuarded
   }
 
   /// What a sample says of a table, of which `formula` says what it can without one. Few hits are weak evidence: a value that
   /// is in the sample once may be rare, and one that is not in it is not absent.
-  static func fraction(_ hits: Int, of count: Int, formula: Double) -> Double {
+  static func fraction(_ hits: Int, of count: Int, formula: @autoclosure () -> Double) -> Double {
     let seen = Double(hits) / Double(count)
     if hits > 2 { return seen }
+    let formula = formula()
     if hits == 0 { return min(formula, 0.5 / Double(count)) }
     return formula < seen ? (formula * seen).squareRoot() : seen
   }
@@ -79,12 +85,21 @@ final class SampledTable {
         rest.append(condition)
         continue
       }
+      guard trials[place].program == nil else {
+        open.append(place)
+        continue
+      }
       tried.append(condition)
-      if trials[place].program == nil { rows &= trials[place].holds } else { open.append(place) }
+      rows &= trials[place].holds
     }
     // What must be computed is so only for the rows that are left.
     for place in open {
       run(&trials[place], on: rows)
+      guard !trials[place].isVoid else {
+        rest.append(trials[place].predicate)
+        continue
+      }
+      tried.append(trials[place].predicate)
       rows &= trials[place].holds
     }
     return (rows, tried, rest)
@@ -132,24 +147,21 @@ final class SampledTable {
     let untried = rows & ~trial.tried
     guard untried != .zero, let (test, decoder) = trial.program else { return }
     let (values, arena, isNullTest) = (values, arena, trial.predicate.isNullTestOfColumn)
-    var context = makeContext()
+    var context = forecast.makeContext(arena)
     trial.tried |= untried
-    trial.holds |= SampleRows(first: count) { row in
-      guard untried.has(row) else { return false }
+    let holds = SampleRows(first: count) { row in
+      guard untried.has(row), !trial.isVoid else { return false }
       arena.reset()
-      // An error means that the statement may fail; until then it is a row like others that do not match.
       return Bytes.with(sample.rows[row]) { bytes in
-        unsafe (try? decoder.decodeUncut(bytes, into: values.base + base)).map { $0 || isNullTest } == true
-          && (try? test.holds(values.frame, &context)) == true
+        guard unsafe (try? decoder.decodeUncut(bytes, into: values.base + base)).map({ $0 || isNullTest }) == true
+        else { return false }
+        // An error means that the statement may fail; until then it is a row like others that do not match.
+        let holds = try? test.holds(values.frame, &context)
+        trial.failures += holds == nil ? 1 : -1
+        return holds == true
       }
     }
-  }
-
-  private func makeContext() -> EvaluationContext {
-    var context = EvaluationContext(arena: arena, format: format)
-    context.format.now = EvaluationContext.clock()
-    context.statementTime = context.format.now
-    return context
+    trial.holds |= holds
   }
 
   /// The rows that satisfy a search in words that are computed, or an OR with one; nil for any other predicate.
@@ -169,7 +181,7 @@ final class SampledTable {
     guard let test = try? CompiledExpression(TypedExpression(.call(function, operands), .bool), asCondition: true)
     else { return nil }
     let vectors = sample.columns.words(subject.shifted(by: -base), count: count) { computed(subject) }
-    var context = makeContext()
+    var context = forecast.makeContext(arena)
     return SampleRows(first: count) { row in
       arena.reset()
       values[0] = vectors[row].value(in: arena)
@@ -181,7 +193,7 @@ final class SampledTable {
   private func computed(_ expression: TypedExpression) -> [Datum] {
     let program = try? CompiledExpression(expression)
     let decoder = RowDecoder(table.layout, columns: expression.columnsUsed.map { $0 - base }.sorted())
-    var context = makeContext()
+    var context = forecast.makeContext(arena)
     return sample.rows.prefix(count).map { row in
       arena.reset()
       return Bytes.with(row) { bytes in
@@ -242,7 +254,7 @@ final class SampledTable {
     guard subject.withoutRelabel.isColumn, !constant.contains(\.isColumn),
       let program = try? CompiledExpression(constant)
     else { return nil }
-    var context = makeContext()
+    var context = forecast.makeContext(arena)
     return withExtendedLifetime(program) {
       (try? program.value(values.frame, &context)).flatMap { $0.isNull ? nil : $0.copied(into: arena) }
     }
@@ -256,20 +268,18 @@ final class SampledTable {
   }
 
   func canTry(_ predicate: TypedExpression) -> Bool {
-    predicate.contains(\.isColumn) && !(isGuarded && predicate.mayFail)
+    predicate.contains(\.isColumn) && !(isGuarded && predicate.mayTellOfRows) && !predicate.readsSettings
       && !predicate.contains { part in
-        switch part.node {
-        case .column(let slot):
-          !table.columns.indices.contains(slot - base)
-            || sample.cut(slot - base, of: table).fraction > Self.mostCut && !predicate.isNullTestOfColumn
-        case .parameter, .slot, .subplan, .aggregate, .window: true
-        // ltree's operators are in the catalog, and as cheap as those that are built in.
-        case .call(let function, _) where function.symbol != nil && function.arguments.contains(.ltree): false
-        case .call(let function, _), .cast(_, .function(let function)), .inList(_, _, let function, _),
-          .quantified(_, _, let function, _):
-          function.routine != 0 || function.volatility == .volatile
-        default: false
-        }
+        guard case .column(let slot) = part.node else { return !part.isForeseeableStep }
+        return !table.columns.indices.contains(slot - base)
+          || sample.cut(slot - base, of: table).fraction > Self.mostCut && !predicate.isNullTestOfColumn
       }
+  }
+}
+
+extension TypedExpression {
+  /// Whether it does more with a row than to compare it. What it is compared with may be computed in any way.
+  fileprivate var mayTellOfRows: Bool {
+    contains { !$0.isLeakproofStep && $0.anyComparison == nil && $0.contains(\.isColumn) }
   }
 }

@@ -3,8 +3,6 @@ internal import Values
 
 extension TableStatistics {
   /// What a sample tells of a table with `rows` rows.
-  ///
-  /// Distinct values are estimated from those that the sample has and those that it has once (Haas and Stokes, 1998).
   init(rows: Double, _ sample: RowSample, of table: TableDescriptor) throws(SQLError) {
     self.init(rows: rows)
     self.sample = sample.finished
@@ -26,15 +24,53 @@ extension TableStatistics {
         }
       }
     }
-    let looked = Double(sample.rows.count)
     for (index, place) in places.enumerated() {
-      let filled = Double(counts[index].values.reduce(0, +))
-      let single = Double(counts[index].values.count { $0 == 1 })
-      let present = max(rows * filled / max(looked, 1), 1)
-      let distinct = Double(counts[index].count)
-      let estimate = filled == 0 ? 1 : filled * distinct / (filled - single + single * filled / max(present, filled))
-      columns[place] = Column(nulls: 1 - filled / max(looked, 1), distinct: min(max(estimate, 1), present))
+      columns[place] = Column(counts[index], among: sample.rows.count, of: rows)
     }
+  }
+
+  /// The values of a column that stand out in the sample by more than chance has it.
+  func frequentValues(_ place: Int, of table: TableDescriptor) -> [SampleValues.Frequent] {
+    guard let distinct = distinct(place), !sample.rows.isEmpty else { return [] }
+    let usual = Double(SampleValues.fewRows) / Double(sample.rows.count) + 3 / distinct
+    guard usual < 1, let values = sample.columns.values(place, of: table, sample.rows) else { return [] }
+    return values.frequent.filter { $0.share > usual }
+  }
+
+  /// What the sample tells of an expression over the places of the columns; nil where it fails for most rows.
+  func column(computedBy key: TypedExpression, of table: TableDescriptor, _ forecast: Forecast) -> Column? {
+    sample.columns.column(computedBy: key) {
+      guard let order = ValueOrder(key.type.id), let program = try? CompiledExpression(key) else { return nil }
+      let decoder = RowDecoder(table.layout, columns: key.columnsUsed.sorted())
+      let (values, arena) = (ValueBuffer(table.columns.count), Arena(initialBytes: 256))
+      var context = forecast.makeContext(arena)
+      var (counts, looked) = ([UInt64: Int](), 0)
+      for row in sample.rows {
+        arena.reset()
+        Bytes.with(row) { bytes in
+          guard unsafe (try? decoder.decodeUncut(bytes, into: values.base)) == true,
+            let value = try? program.value(values.frame, &context)
+          else { return }
+          looked += 1
+          if !value.isNull { counts[order.hash(value), default: 0] += 1 }
+        }
+      }
+      return 2 * looked > sample.rows.count ? Column(counts, among: looked, of: counted) : nil
+    }
+  }
+}
+
+extension TableStatistics.Column {
+  /// Distinct values are estimated from those that a sample has and those that it has once (Haas and Stokes, 1998).
+  ///
+  /// - Parameter counts: how often each value is among the rows that were looked at, by its hash.
+  fileprivate init(_ counts: [UInt64: Int], among looked: Int, of rows: Double) {
+    let (filled, single) = (Double(counts.values.reduce(0, +)), Double(counts.values.count { $0 == 1 }))
+    let share = filled / Double(max(looked, 1))
+    let present = max(rows * share, 1)
+    let estimate =
+      filled == 0 ? 1 : filled * Double(counts.count) / (filled - single + single * filled / max(present, filled))
+    self.init(nulls: 1 - share, distinct: min(max(estimate, 1), present))
   }
 }
 

@@ -42,9 +42,11 @@ package struct TableStatistics: Sendable, Hashable {
   var isStale: Bool { rows > 10 * counted || counted > 10 * rows }
 
   /// The different values of a column that are not null; nil if nothing is known. Where they were many, they grow with the rows.
-  func distinct(_ place: Int) -> Double? {
-    guard !isStale, let distinct = columns[place]?.distinct else { return nil }
-    return distinct >= 0.1 * counted ? distinct * max(rows, 1) / max(counted, 1) : distinct
+  func distinct(_ place: Int) -> Double? { columns[place].flatMap(distinct) }
+
+  func distinct(of column: Column) -> Double? {
+    guard !isStale else { return nil }
+    return column.distinct >= 0.1 * counted ? column.distinct * max(rows, 1) / max(counted, 1) : column.distinct
   }
 }
 

@@ -30,14 +30,16 @@ struct PlanOrigin {
     return session.transaction?.isolation != .serializable || session.transaction?.isMindfulOfReads == false
   }
 
-  func plan(_ session: SQLSession, for values: ParameterValues?, mayHope: Bool = true) throws(SQLError)
+  func plan(
+    _ session: SQLSession, for values: ParameterValues?, assuming assumed: [AssumedValue] = [], mayHope: Bool = true
+  ) throws(SQLError)
     -> (binder: Binder, plan: PlannedStatement)
   {
     let binder = try session.makeBinder(parameterTypes: types)
     (binder.variables, binder.transitions) = (variables, transitions)
     binder.allowInlinedQueries()
     let planner = session.makePlanner(binder, values: values, reading: rowsRead)
-    planner.mayHope = mayHope
+    (planner.assumed, planner.mayHope) = (assumed, mayHope)
     return (binder, try SQLSession.plan(statement, binder, planner))
   }
 }
@@ -132,7 +134,7 @@ final class PlanRace {
     guard plan.shape != first.plan.shape, plan.parameterTypes == first.plan.parameterTypes,
       plan.columns.map(\.description.type) == first.columns.map(\.type)
     else {
-      if !first.plan.comparesParameters { first.origin = nil }
+      if !first.plan.dependsOnValues { first.origin = nil }
       return nil
     }
     return (binder, plan)

@@ -235,8 +235,8 @@ extension SQLSession {
       {
         guard try lockTables(runner.lockedTables) else { continue }
         guard runner.wasCutOff else { return runner }
-        let fresh = try StatementRunner(runner.plan, self, locking: runner.lockedTables)
-        (fresh.origin, prepared.runner) = (runner.origin, fresh)
+        let fresh = try runner.renewed(for: self)
+        prepared.runner = fresh
         return fresh
       }
       let binder = try binder(for: prepared)

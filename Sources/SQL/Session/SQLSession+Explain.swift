@@ -86,7 +86,10 @@ extension SQLSession {
       statement: statement, types: types, variables: prepared.variables, transitions: prepared.transitions,
       rowsRead: rowsRead, settings: settings.meaning)
     var (binder, plan) = try origin.plan(self, for: nil)
-    if var replanning = Replanning(plan), mayPlanForValues, !values.isEmpty {
+    if let assumed = try PlanVariants(plan)?.assumed(.given(values), self), !assumed.isEmpty, mayPlanForValues {
+      (binder, plan) = try origin.plan(self, for: nil, assuming: assumed)
+    }
+    if var replanning = Replanning(plan), mayPlanForValues {
       let other = try origin.plan(self, for: .given(values))
       if replanning.takes(other.plan) { (binder, plan) = other }
     }

@@ -6,7 +6,7 @@ internal import Values
 // A kept plan serves all values of its parameters. That is no loss where it finds few rows by keys. But `$1 IS NULL OR id = $1`,
 // `name LIKE $1`, `state = $1` with a partial index or a rare state, and `OFFSET $1` have good plans only for known values. So
 // where the kept plan reads large tables whole, or filters many rows by parameters, the statement is planned again with its values. If that gives the same plan time after time,
-// it is tried ever more rarely, unless planning is next to nothing beside running.
+// it is tried ever more rarely, unless planning is next to nothing beside running. Settings count as parameters.
 
 /// The values of a statement's parameters.
 enum ParameterValues {
@@ -37,7 +37,7 @@ struct Replanning {
 
   /// Nil where the plan is good for all values.
   init?(_ plan: PlannedStatement) {
-    guard plan.comparesParameters else { return nil }
+    guard plan.dependsOnValues else { return nil }
     var (cost, read, most, tables) = (0.0, 0.0, 0.0, 0.0)
     var interval = 0.0
     for root in plan.roots {
@@ -55,19 +55,19 @@ struct Replanning {
         tables += 1
         guard scan.path.lower == nil, scan.path.upper == nil else {
           let wide = Self.costIfWide(scan.path, node.cost)
-          let isFiltered = scan.filter?.hasParameter == true || scan.entryFilter?.hasParameter == true
+          let isFiltered = scan.filter?.hasOpenValue == true || scan.entryFilter?.hasOpenValue == true
           if sortsForFew || isFiltered { interval = max(interval, wide) }
           // Many rows are better read in their table's order, and joined by hash.
           if joins || scan.path.index != nil && !scan.path.isIndexOnly,
-            scan.path.conditions.contains(where: \.hasParameter), !isLimited
+            scan.path.conditions.contains(where: \.hasOpenValue), !isLimited
           {
             interval = max(interval, wide / 10)
           }
           return
         }
-        if !scan.path.hasBounds || scan.filter?.hasParameter == true { read += node.cost }
+        if !scan.path.hasBounds || scan.filter?.hasOpenValue == true { read += node.cost }
         // Under LIMIT a scan is cheap only if its filter lets enough rows through.
-        if scan.filter?.hasParameter == true { most = max(most, node.cost) }
+        if scan.filter?.hasOpenValue == true { most = max(most, node.cost) }
       }
     }
     cost = min(cost, read)
@@ -80,7 +80,7 @@ struct Replanning {
 
   /// A scan's cost, if two parameters that are taken to be near each other are not.
   private static func costIfWide(_ path: AccessPath, _ cost: Double) -> Double {
-    guard path.lower != nil, path.upper != nil, path.conditions.contains(where: \.hasParameter) else { return cost }
+    guard path.lower != nil, path.upper != nil, path.conditions.contains(where: \.hasOpenValue) else { return cost }
     return max(cost, (cost - Planner.Cost.seek) / Planner.betweenEnds)
   }
 
@@ -105,22 +105,34 @@ extension SQLSession {
     _ prepared: PreparedStatement, for values: @autoclosure () -> ParameterValues, _ measurement: Measurement? = nil
   ) throws(SQLError) -> StatementRunner {
     let kept = try runner(prepared, measurement)
-    return kept.replanning == nil ? kept : try runner(prepared, inPlaceOf: kept, values(), measurement)
+    return kept.servesAllValues ? kept : try runner(prepared, inPlaceOf: kept, values(), measurement)
   }
 
   func runner(
     _ prepared: PreparedStatement, inPlaceOf kept: StatementRunner, _ values: ParameterValues,
     _ measurement: Measurement?
   ) throws(SQLError) -> StatementRunner {
+    let kept = try variant(of: kept, prepared, for: values, measurement) ?? kept
     guard kept.replanning?.isDue() == true, mayPlanForValues, let statement = prepared.statement else { return kept }
     let binder = try binder(for: prepared)
     let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values, reading: prepared.rowsRead))
     guard kept.replanning?.takes(plan) == true else { return kept }
+    return try runner(of: plan, binder, prepared, inPlaceOf: kept, measurement)
+  }
+
+  func runner(
+    of plan: PlannedStatement, _ binder: Binder, _ prepared: PreparedStatement, inPlaceOf kept: StatementRunner,
+    _ measurement: Measurement?
+  ) throws(SQLError) -> StatementRunner {
     let runner = try StatementRunner(plan, self, locking: kept.lockedTables, measuring: kept.state.measuring)
     runner.origin = PlanOrigin(of: plan, prepared, self)
     measurement?.runner = runner
     measurement?.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
     return runner
+  }
+
+  func makeForecast() -> Forecast {
+    Forecast(format: textFormat, user: user, database: database.options.name) { [unowned self] in setting($0) }
   }
 
   var mayPlanForValues: Bool { settings.value("plan_cache_mode") != "force_generic_plan" }

@@ -488,8 +488,8 @@ package final class SQLSession {
       let tables = [binder.catalog, database.catalogs.newest()].compactMap(\.self).flatMap(\.tables.values)
       return database.temporaryStorages.withLock { $0 }.union(tables.map(\.storage))
     }
-    let planner = Planner(binder: binder, statistics: database.statistics, values: values) { [unowned self] table in
-      self.glance(at: table)
+    let planner = Planner(binder: binder, statistics: database.statistics, values: values, forecast: makeForecast()) {
+      [unowned self] table in self.glance(at: table)
     }
     planner.mayMemoize = settings.isOn("enable_memoize")
     planner.mayMerge = settings.isOn("enable_mergejoin")

@@ -139,7 +139,7 @@ extension SQLSession {
     prepared.shared = plan
     sharedPlans.runs += 1
     prepared.plannedSettings = settings.meaning
-    guard runner.replanning != nil else { return (runner, values) }
+    guard !runner.servesAllValues else { return (runner, values) }
     return (try self.runner(plan.statement, inPlaceOf: runner, .given(values), nil), values)
   }
 

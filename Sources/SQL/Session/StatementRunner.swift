@@ -29,6 +29,9 @@ final class StatementRunner {
   private(set) var isBusy = false
   /// Nil where its plan is good for all values of its parameters.
   @safe @exclusivity(unchecked) var replanning: Replanning?
+  /// Nil where none of those values stands out.
+  let variants: PlanVariants?
+  var servesAllValues: Bool { replanning == nil && variants == nil }
   /// Set where its plan has a `Hope`.
   var origin: PlanOrigin?
   /// A second plan has answered while its operators were in the middle of their work: its plan gets new ones.
@@ -48,6 +51,7 @@ final class StatementRunner {
     self.plan = plan
     self.lockedTables = lockedTables
     replanning = Replanning(plan)
+    variants = try PlanVariants(plan)
     returnsRows = plan.returnsRows
     state = try ExecutionState(plan, services: session, measuring: measuring)
     unsafe state.transaction = session.transaction
@@ -68,6 +72,13 @@ final class StatementRunner {
     output = ValueBuffer(outputs.count)
     evaluator = EvaluatingSource(state)
     columns = plan.columns.map(\.description)
+  }
+
+  /// The same plan with new operators.
+  func renewed(for session: SQLSession) throws(SQLError) -> StatementRunner {
+    let fresh = try StatementRunner(plan, session, locking: lockedTables)
+    fresh.origin = origin
+    return fresh
   }
 
   private func begin(_ session: SQLSession, _ parameters: [Datum], _ lent: ValueBuffer?) throws(SQLError) {

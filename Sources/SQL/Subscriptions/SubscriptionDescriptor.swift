@@ -60,11 +60,6 @@ extension SubscriptionDescriptor {
 }
 
 extension CatalogSnapshot {
-  package var subscriptions: [SubscriptionDescriptor] {
-    everything.subscriptions
-      .sorted { $0.id < $1.id }
-  }
-
   func subscription(named name: String) -> SubscriptionDescriptor? { subscriptions.first { $0.name == name } }
 
   func subscription(_ id: ObjectID) -> SubscriptionDescriptor? {

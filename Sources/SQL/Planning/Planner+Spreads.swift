@@ -1,0 +1,148 @@
+internal import Values
+
+// How many different values and nulls a column has, or the expression of an index.
+//
+// A table whose rows lie in others has no statistics of its own. Its columns have the values of those members that the statement
+// reads: no fewer than any of them, no more than all together, and between those as many as the overlap of their samples tells
+// (Petersen's estimate: of two samples with a and b different values among n, a·b/n are in both).
+
+/// The values of a column in some rows.
+struct Spread {
+  /// A column that was null throughout may have been filled since.
+  private static let leastPresent = 0.001
+
+  var rows: Double
+  /// Not counting null.
+  var distinct: Double
+  /// The fraction of the rows that have a value.
+  var present = 1.0
+
+  /// The fraction of the rows that have the average value.
+  var shareOfValue: Double { present / max(distinct, 1) }
+
+  fileprivate init(rows: Double, distinct: Double) { (self.rows, self.distinct) = (rows, distinct) }
+
+  fileprivate init?(_ column: TableStatistics.Column?, _ table: TableStatistics) {
+    guard let column, let distinct = table.distinct(of: column) else { return nil }
+    (rows, self.distinct, present) = (max(table.rows, 1), distinct, max(1 - column.nulls, Self.leastPresent))
+  }
+}
+
+/// The partitions or children that a scan is expected to read.
+struct ReadMembers {
+  let tables: [TableDescriptor]
+  let rows: Double
+  /// By place in the table that is named.
+  fileprivate var spreads: [Int: Spread?] = [:]
+}
+
+extension Planner {
+  /// Of so many members the samples are compared.
+  private static let mostCompared = 5
+
+  /// Nil where nothing is known.
+  func spread(of expression: TypedExpression) -> Spread? {
+    let expression = expression.withoutRelabel
+    guard let slot = expression.columnSlot else { return spread(ofKey: expression) }
+    guard let (table, base, isNamed) = estimatedTable(slot), case let place = slot - base else { return nil }
+    let members = isNamed ? readMembers[base] : nil
+    if table.uniquePlaces.contains(place) {
+      let rows = members?.rows ?? rows(table)
+      return Spread(rows: rows, distinct: rows)
+    }
+    if let assumed = assumedDistinct[slot] { return Spread(rows: rows(table), distinct: assumed) }
+    if let members {
+      if let known = members.spreads[place] { return known }
+      let spread = spread(place, of: table, in: members)
+      readMembers[base]?.spreads[place] = .some(spread)
+      return spread
+    }
+    guard !table.isPartitioned else { return nil }
+    // Counting has a table looked at of which nothing is known.
+    _ = rows(table)
+    return known(table).flatMap { Spread($0.columns[place], $0) }
+  }
+
+  func distinctValues(_ expression: TypedExpression) -> Double? { spread(of: expression)?.distinct }
+
+  /// How many rows of its table have one value of a column.
+  func peers(in column: TypedExpression) -> Double? { spread(of: column).map { $0.rows / max($0.distinct, 1) } }
+
+  /// The rows of a scan before its conditions, but for those that rule members out.
+  func rows(of scan: TableScan) -> Double { readMembers[scan.base]?.rows ?? rows(scan.table) }
+
+  /// An arm of an OR, or a lookup, may read fewer than the scan as a whole.
+  func noteRead(_ tables: [TableDescriptor], by scan: TableScan) {
+    guard tables.count > readMembers[scan.base]?.tables.count ?? 0 else { return }
+    readMembers[scan.base] = ReadMembers(tables: tables, rows: tables.reduce(0) { $0 + rows($1) })
+  }
+
+  /// While a member is planned, its own statistics count, not those of the table that is named.
+  private func estimatedTable(_ slot: FrameSlot) -> (table: TableDescriptor, base: FrameSlot, isNamed: Bool)? {
+    if let (base, table) = plannedMember, table.columns.indices.contains(slot - base) { return (table, base, false) }
+    return tableColumn(slot).map { ($0, slot - $1, true) }
+  }
+
+  private func spread(_ place: Int, of table: TableDescriptor, in members: ReadMembers) -> Spread? {
+    var each: [(table: TableDescriptor, place: Int, spread: Spread)] = []
+    for member in members.tables {
+      guard !table.columns[place].isDropped, let own = member.column(place + 1, of: table).map({ $0 - 1 }),
+        let known = known(member), known.rows >= 1, let spread = Spread(known.columns[own], known)
+      else { continue }
+      each.append((member, own, spread))
+    }
+    let rows = each.reduce(0) { $0 + $1.spread.rows }
+    guard let most = each.map(\.spread.distinct).max(), 2 * rows >= members.rows else { return nil }
+    var all = Spread(rows: members.rows, distinct: each.reduce(0) { $0 + $1.spread.distinct })
+    all.present = each.reduce(0) { $0 + $1.spread.rows * $1.spread.present } / rows
+    guard each.count > 1 else { return all }
+    let count = min(each.count, Self.mostCompared)
+    let samples = (0..<count).compactMap { number -> SampleValues? in
+      let (member, own, _) = each[number * (each.count - 1) / (count - 1)]
+      return known(member).flatMap { $0.sample.columns.values(own, of: member, $0.sample.rows) }
+    }
+    var (pairs, shared) = (0, 0)
+    for (number, one) in samples.enumerated() {
+      for other in samples[..<number] {
+        pairs += one.count * other.count
+        shared += one.count(sharedWith: other)
+      }
+    }
+    if shared > 0 { all.distinct = min(all.distinct, max(most, Double(pairs) / Double(shared))) }
+    return all
+  }
+
+  /// Of what an index is made of. Other expressions are too many to be computed over a sample each.
+  private func spread(ofKey expression: TypedExpression) -> Spread? {
+    var slot: FrameSlot?
+    _ = expression.contains { part in
+      slot = part.columnSlot
+      return slot != nil
+    }
+    guard let (table, base, _) = slot.flatMap(estimatedTable),
+      let key = computedKeys(of: table, at: base).first(where: { $0.expression.isSame(as: expression) })
+    else { return nil }
+    guard !table.isPartitioned, case let rows = rows(table) else { return nil }
+    if key.isUnique { return Spread(rows: rows, distinct: rows) }
+    guard let known = known(table), !expression.isSlow, !expression.contains({ !$0.isForeseeableStep }) else {
+      return nil
+    }
+    return Spread(known.column(computedBy: expression.shifted(by: -base), of: table, forecast), known)
+  }
+
+  private func computedKeys(of table: TableDescriptor, at base: FrameSlot)
+    -> [(expression: TypedExpression, isUnique: Bool)]
+  {
+    guard table.secondaryIndexes.contains(where: { $0.keys.contains { $0.column == nil } }) else { return [] }
+    if let known = computedKeys[table.id]?[base] { return known }
+    let scan = TableScan(table: table, base: base, alias: table.name)
+    // The expression of a partial index may have no meaning for other rows.
+    let found = table.secondaryIndexes.filter { !$0.hasItems && $0.predicate == nil }.flatMap { index in
+      index.keys.filter { $0.column == nil }.compactMap { expression(of: $0, scan) }.map {
+        (expression: plain($0.withoutRelabel), isUnique: index.isUnique && index.keys.count == 1)
+      }
+    }
+    computedKeys[table.id, default: [:]][base] = found
+    return found
+  }
+}
