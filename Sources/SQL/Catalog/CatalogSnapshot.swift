@@ -5,8 +5,8 @@ package import Values
 // The catalog as one transaction sees it: immutable, shared by all sessions that see the same version.
 //
 // Each is made of an older one, with which it shares what a change has not touched: a definition takes time by what names its
-// objects, however many other relations and functions there are. Schemas, roles, types, operators and subscriptions are lists, made anew when one
-// of their kind changes.
+// objects, however many other relations and functions there are. Schemas, roles, types, operators and subscriptions are lists,
+// made anew when one of their kind changes.
 
 /// Every object of the database at one version of the catalog.
 package final class CatalogSnapshot: Sendable {

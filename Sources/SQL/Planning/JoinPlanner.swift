@@ -58,7 +58,8 @@ final class JoinPlanner {
       return isOfTenant ? nil : ChosenKeys(known, in: cluster, planner)
     }
     for case let chosen? in chosenKeys { bases[chosen.leaf].rows = chosen.count }
-    order.classes = zip(cluster.classes, chosenKeys).map(size)
+    var sparse: RelationSet = 0
+    order.classes = zip(cluster.classes, chosenKeys).map { size($0, $1, sparse: &sparse) }
     for (index, condition) in cluster.conditions.enumerated() {
       order.conditions.append(
         JoinOrder.Condition(
@@ -86,8 +87,11 @@ final class JoinPlanner {
   private func selectivity(ofCondition index: Int) -> Double {
     let condition = cluster.conditions[index]
     if let (comparison, a, b) = condition.expression.anyComparison {
-      if comparison == .equal, let one = planner.spread(of: a), let other = planner.spread(of: b) {
-        return 1 / max(one.distinct, other.distinct, 1)
+      if comparison == .equal {
+        let counts = [a, b].compactMap(planner.distinctValues)
+        if counts.count == 2 { return 1 / max(counts[0], counts[1], 1) }
+        // Few values of one expression do not make those of another few.
+        if !a.withoutRelabel.isColumn { return min(planner.selectivity(condition.expression), 0.005) }
       }
       // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
       let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
@@ -129,19 +133,26 @@ final class JoinPlanner {
       column.withoutRelabel.columnSlot.map(scan.columnSlots.contains) == true
     else { return 1 }
     if leaf.filters.isEmpty, scan.guards.isEmpty { return present }
-    guard let sample = planner.sample(of: scan), sample.canTry(column), let values = sample.column(column),
+    guard let sample = planner.sample(of: scan), let filled = sample.rows(withValuesIn: column),
       case let (passing, _, untried) = sample.hits(leaf.filters.map(planner.foreseen)), untried.isEmpty,
       passing.rowCount >= SampledTable.leastRows
     else { return 1 }
-    return Double((passing & values.present).rowCount + 1) / Double(passing.rowCount + 1)
+    return Double((passing & filled).rowCount + 1) / Double(passing.rowCount + 1)
   }
 
-  private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?) -> JoinOrder.Class {
-    let counts = known.members.map { chosen?.distinct.ofPassing ?? distinctValues($0.column) }
-    return JoinOrder.Class(
-      zip(known.members, counts).map { member, count in
-        guard let count else { return .init(member.leaf, distinct: bases[member.leaf].rows) }
-        return .init(member.leaf, distinct: count, present: chosen == nil ? present(member.column, in: member.leaf) : 1)
+  /// - Parameter sparse: the relations whose nulls another class has counted. Columns are often null together.
+  private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?, sparse: inout RelationSet)
+    -> JoinOrder.Class
+  {
+    JoinOrder.Class(
+      known.members.map { member in
+        if let chosen { return .init(member.leaf, distinct: chosen.distinct.ofPassing) }
+        guard let count = distinctValues(member.column) else {
+          return .init(member.leaf, distinct: bases[member.leaf].rows)
+        }
+        let present = sparse & bit(member.leaf) == 0 ? present(member.column, in: member.leaf) : 1
+        if present < 1 { sparse |= bit(member.leaf) }
+        return .init(member.leaf, distinct: count, present: present)
       })
   }
 
@@ -204,6 +215,8 @@ final class JoinPlanner {
   private func partners(_ leaf: JoinLeaf, _ base: PlanNode) -> (covered: Double, matches: Double, byOneKey: Double) {
     var (covered, byOneKey) = (1.0, 1.0)
     var partners = max(base.rows, 0.001)
+    // Nulls find nothing, and are not found.
+    var (asking, found) = (1.0, 1.0)
     var others: [TypedExpression] = []
     for part in leaf.on {
       guard let (comparison, a, b) = part.anyComparison, comparison == .equal else {
@@ -211,11 +224,10 @@ final class JoinPlanner {
         continue
       }
       let (outer, inner) = planner.slots(a).isDisjoint(with: leaf.slots) ? (a, b) : (b, a)
-      let (asking, asked) = (single(cluster.relations(planner.slots(outer))), single(cluster.relations(leaf.slots)))
-      // Nulls find nothing, and are not found.
-      covered *= asking.map { present(outer, in: $0) } ?? 1
-      let found = asked.map { present(inner, in: $0) } ?? 1
-      partners *= found
+      let (left, right) = (single(cluster.relations(planner.slots(outer))), single(cluster.relations(leaf.slots)))
+      // Not for a semi join: another join may have left them out already.
+      if let left, leaf.kind != .semi { asking = min(asking, present(outer, in: left)) }
+      if let right { found = min(found, present(inner, in: right)) }
       var kept = min(distinctValues(inner) ?? base.rows, max(base.rows * found, 1))
       // In any other column a few values, as a large tenant's, may be those of most rows.
       let isUnique = leaf.kind != .left && planner.isKey(outer.withoutRelabel)
@@ -224,13 +236,13 @@ final class JoinPlanner {
         covered *= min(1, kept / max(keys, 1))
         if isUnique { byOneKey = min(byOneKey, max(kept, 1) / max(keys, 1)) }
       } else {
-        let rows = asking.map { bases[$0].rows } ?? 1
+        let rows = left.map { bases[$0].rows } ?? 1
         covered *= min(0.5, kept / max(1, min(rows, 200)))
       }
       partners /= max(kept, 1)
     }
-    let matches = max(partners, leaf.on.count > others.count ? 1 : 0) * planner.selectivity(together: others)
-    return (covered, matches, byOneKey)
+    let matches = max(partners * found, leaf.on.count > others.count ? 1 : 0) * planner.selectivity(together: others)
+    return (covered * asking, matches, byOneKey)
   }
 
   // MARK: The whole

@@ -16,11 +16,14 @@ package struct MembersPlan: Sendable {
   /// What is kept of each part's next row then.
   package var saved: [FrameSlot] = []
 
+  /// The fraction of the parts' rows that is expected to be there.
+  var yield = 1.0
+
   /// What is expected of the parts together.
   func expected(_ figure: (PlanNode) -> Double) -> Double { parts.reduce(0) { $0 + $1.chance * figure($1.plan) } }
 
   /// Where none would be left now, the time for one may come while the plan is kept.
-  var rows: Double { max(expected(\.rows), min(1, parts.reduce(0) { $0 + $1.plan.rows })) }
+  var rows: Double { max(yield * expected(\.rows), min(1, parts.reduce(0) { $0 + $1.plan.rows })) }
   var cost: Double { (pruning.isEmpty ? 0 : Planner.Cost.seek) + expected(\.cost) + rows * Planner.Cost.output }
 }
 

@@ -11,16 +11,21 @@ extension Planner {
     }
     let (hits, tried, rest) = sample.hits(conditions)
     guard !tried.isEmpty else { return selectivity(together: rest) }
+    var untried = selectivity(together: rest)
+    if case let sparse = rest.compactMap(sparseColumn), let least = sparse.map(\.present).min() {
+      // The conditions that were tried may have chosen the rows with values.
+      let filled = sparse.reduce(hits) { $0 & (sample.rows(withValuesIn: $1.column) ?? $0) }
+      untried *= max(least, hits == .zero ? 1 : Double(filled.rowCount) / Double(hits.rowCount)) / least
+    }
     if hits.rowCount < 8, tried.count > 1, let place = tried.firstIndex(where: { choosesTenant($0, scan) }),
       case let others = tried.filter({ !choosesTenant($0, scan) }), !others.isEmpty
     {
       // The sample has few rows of one tenant. Those of all tell better what the other conditions leave.
       let (found, count) = (Double(hits.rowCount), Double(sample.count))
       let apart = fraction([tried[place]], of: scan) * fraction(others, of: scan)
-      return selectivity(together: rest) * min(max(apart, (found - 2) / 2 / count), 2 * (found + 1) / count)
+      return untried * min(max(apart, (found - 2) / 2 / count), 2 * (found + 1) / count)
     }
-    return selectivity(together: rest)
-      * SampledTable.fraction(hits.rowCount, of: sample.count, formula: selectivity(together: tried))
+    return untried * SampledTable.fraction(hits.rowCount, of: sample.count, formula: selectivity(together: tried))
   }
 
   /// For estimates alone. What `shop.id = purchase.shop` leaves of the purchases depends on their values, not on the shops'.
@@ -62,6 +67,7 @@ extension Planner {
     var product = 1.0
     var ends: [(subject: TypedExpression, isLower: Bool)] = []
     var given = SlotSet()
+    var leastPresent = 1.0
     for condition in conditions {
       // `tenant = $1 AND tenant = $2` is one value that is given twice.
       if case .call(_, let sides) = condition.node, sides.count == 2, case .parameter = sides[1].node,
@@ -71,6 +77,10 @@ extension Planner {
         given.insert(slot)
       }
       product *= selectivity(condition)
+      // Columns are often null together, so the nulls of one count for all.
+      if conditions.count > 1, let present = sparseColumn(condition)?.present {
+        (product, leastPresent) = (product / present, min(leastPresent, present))
+      }
       guard let (subject, isLower) = end(condition) else { continue }
       // Among thousands of conditions only those nearby are looked at.
       if let other = ends.suffix(64).firstIndex(where: { $0.isLower != isLower && $0.subject.isSame(as: subject) }) {
@@ -80,7 +90,20 @@ extension Planner {
         ends.append((subject, isLower))
       }
     }
-    return product
+    return product * leastPresent
+  }
+
+  /// The column with nulls that `selectivity` counts for a condition, and the fraction of its rows that have a value.
+  private func sparseColumn(_ condition: TypedExpression) -> (column: TypedExpression, present: Double)? {
+    let column: TypedExpression
+    switch condition.node {
+    case .inList(let subject, _, _, false): column = subject
+    case .quantified(let subject, _, let function, false) where function.symbol == "=": column = subject
+    default:
+      guard let (comparison, left, right) = condition.anyComparison, comparison == .equal else { return nil }
+      column = left.contains(\.isColumn) ? left : right
+    }
+    return spread(of: column).flatMap { $0.present < 1 ? (column, $0.present) : nil }
   }
 
   /// A condition that bounds a column.

@@ -29,6 +29,10 @@ extension Planner {
     noteRead(read.isEmpty ? planned : read, by: scan)
     guard let first = plan.parts.first else { return PlanNode(.empty, rows: 0, cost: 0) }
     if plan.parts.count == 1, first.tests.isEmpty { return first.plan }
+    // Where an unknown key chooses the member, the other values are likely to be that member's.
+    if plan.parts.allSatisfy({ $0.chance == 0 || $0.chance == 1 }) {
+      plan.yield = membersWithValues(of: conditions, in: scan)
+    }
     if !wanted.isEmpty {
       let isReverse = followsBounds(wanted, scan, leaves.map(\.table))
       var ordered = plan
@@ -56,7 +60,7 @@ extension Planner {
       return sizes.mapValues { min(1, keys * $0 / total) }
     }
     for place in plan.parts.indices {
-      // Two conditions on one table's key may be one, told twice.
+      // Two conditions on one table's key may be one, told twice. A table is known by its first partition.
       var least: [ObjectID?: Double] = [:]
       for test in plan.parts[place].tests {
         let table = plan.pruning[test.pruning].map.partitions.first

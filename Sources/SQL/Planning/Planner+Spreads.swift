@@ -8,14 +8,17 @@ internal import Values
 
 /// The values of a column in some rows.
 struct Spread {
-  /// A column that was null throughout may have been filled since.
   private static let leastPresent = 0.001
+  /// A column that was null throughout is mostly a new one, and may have been filled since.
+  private static let presentInNew = 0.02
 
   var rows: Double
   /// Not counting null.
   var distinct: Double
   /// The fraction of the rows that have a value.
   var present = 1.0
+  /// Where the rows lie in members, the fraction of those that have the average value.
+  fileprivate var members = 1.0
 
   /// The fraction of the rows that have the average value.
   var shareOfValue: Double { present / max(distinct, 1) }
@@ -24,7 +27,8 @@ struct Spread {
 
   fileprivate init?(_ column: TableStatistics.Column?, _ table: TableStatistics) {
     guard let column, let distinct = table.distinct(of: column) else { return nil }
-    (rows, self.distinct, present) = (max(table.rows, 1), distinct, max(1 - column.nulls, Self.leastPresent))
+    (rows, self.distinct) = (max(table.rows, 1), distinct)
+    present = column.nulls < 1 ? max(1 - column.nulls, Self.leastPresent) : Self.presentInNew
   }
 }
 
@@ -77,6 +81,19 @@ extension Planner {
     readMembers[scan.base] = ReadMembers(tables: tables, rows: tables.reduce(0) { $0 + rows($1) })
   }
 
+  /// Each member expects the rows of one of its own values for `order = $1`, but few may have that order at all: the fraction
+  /// of them that do.
+  func membersWithValues(of conditions: [TypedExpression], in scan: TableScan) -> Double {
+    conditions.reduce(1) { least, condition in
+      guard let (a, b) = foreseen(condition).transitivelyEqual else { return least }
+      let (column, value) = slots(a).isDisjoint(with: scan.slots) ? (b, a) : (a, b)
+      guard column.withoutRelabel.isColumn, slots(value).isDisjoint(with: scan.slots),
+        value.readsSettings || value.contains({ $0.isColumn || !$0.isForeseeableStep })
+      else { return least }
+      return min(least, spread(of: column)?.members ?? 1)
+    }
+  }
+
   /// While a member is planned, its own statistics count, not those of the table that is named.
   private func estimatedTable(_ slot: FrameSlot) -> (table: TableDescriptor, base: FrameSlot, isNamed: Bool)? {
     if let (base, table) = plannedMember, table.columns.indices.contains(slot - base) { return (table, base, false) }
@@ -109,6 +126,7 @@ extension Planner {
       }
     }
     if shared > 0 { all.distinct = min(all.distinct, max(most, Double(pairs) / Double(shared))) }
+    all.members = min(1, rows / all.distinct / each.reduce(0) { $0 + $1.spread.rows / $1.spread.distinct })
     return all
   }
 

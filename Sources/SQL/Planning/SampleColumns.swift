@@ -183,7 +183,8 @@ struct SampleCut {
   var sizeBytes = 0.0
 }
 
-/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each, texts twice that, and as much for their different values.
+/// The columns of a sample that plans have asked for, by place; for all sessions. 8 KiB each, texts twice that, and 8 KiB
+/// for their different values.
 final class SampleColumns: Sendable {
   private let known = Mutex<[Int: SampleColumn]>([:])
   private let different = Mutex<[Int: SampleValues]>([:])

@@ -260,6 +260,9 @@ final class SampledTable {
     }
   }
 
+  /// Nil of what is no column of the table.
+  func rows(withValuesIn subject: TypedExpression) -> SampleRows? { canTry(subject) ? column(subject)?.present : nil }
+
   func column(_ subject: TypedExpression) -> SampleColumn? {
     guard let slot = subject.withoutRelabel.columnSlot, let order = ValueOrder(subject.type.id),
       order == ValueOrder(table.columns[slot - base].type.id)

@@ -1,0 +1,41 @@
+-- Values that are not known when a statement is planned, or not evenly spread (lib/skews.py).
+
+-- 1 a page of the region that a setting names
+-- before: SET app.region = 1;
+SELECT id FROM ticket WHERE region = current_setting('app.region')::int ORDER BY made DESC LIMIT 10;
+
+-- 2 a page of the largest tenant, by a parameter
+-- before: PREPARE page (int) AS SELECT id FROM ticket WHERE tenant = $1 ORDER BY made DESC LIMIT 10;
+-- after: DEALLOCATE page;
+EXECUTE page (0);
+-- or: (0) => (2997)
+
+-- 3 the same by a setting
+-- before: SET app.tenant = 0;
+SELECT id FROM ticket WHERE tenant = current_setting('app.tenant')::int ORDER BY made DESC LIMIT 10;
+-- or: = 0; => = 2997;
+
+-- 4 the last hours under a policy
+-- before: SET app.region = 1; SET ROLE bench_agent;
+SELECT sum(words) > 0 FROM ticket t JOIN remark r ON r.ticket = t.id WHERE t.made > now() - interval '12 hours';
+
+-- 5 a column that is nearly always null
+SELECT count(mail) FROM ticket WHERE banned_by = (SELECT min(id) FROM remark);
+
+-- 6 a page by that column
+SELECT id FROM ticket WHERE banned_by = (SELECT min(id) FROM remark) ORDER BY made LIMIT 60;
+
+-- 7 a join by the expression of an index
+SELECT count(t.mail) FROM remark r JOIN ticket t ON t.extra ->> 'ref' = 'r' || r.id WHERE r.id < 300;
+
+-- 8 the latest of one address
+SELECT id FROM ticket WHERE lower(mail) = 'user399977@shop.example' ORDER BY made DESC LIMIT 1;
+
+-- 9 a page of one kind in partitions
+SELECT id FROM event WHERE kind = (SELECT min(id) FROM remark) ORDER BY made DESC LIMIT 10;
+
+-- 10 a join of partitions by two columns
+SELECT sum(b.seconds) FROM event a JOIN event b ON a.ticket = b.ticket AND a.kind = b.kind WHERE a.made < 100;
+
+-- 11 a sum of partitions for each row
+SELECT sum((SELECT sum(seconds) FROM event WHERE ticket = t.id)) FROM ticket t WHERE id < 300;
