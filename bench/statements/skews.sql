@@ -39,3 +39,11 @@ SELECT sum(b.seconds) FROM event a JOIN event b ON a.ticket = b.ticket AND a.kin
 
 -- 11 a sum of partitions for each row
 SELECT sum((SELECT sum(seconds) FROM event WHERE ticket = t.id)) FROM ticket t WHERE id < 300;
+
+-- 12 what has come since a time that a table has
+SELECT count(mail) FROM ticket WHERE made > (SELECT max(made) - interval '100 min' FROM ticket);
+-- or: 100 min => 1 year
+
+-- 13 a page of the tenant that a table names
+SELECT id FROM ticket WHERE tenant = (SELECT tenant FROM ticket WHERE id = 10) ORDER BY made DESC LIMIT 10;
+-- or: id = 10 => id = 2997

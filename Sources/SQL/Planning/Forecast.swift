@@ -46,19 +46,13 @@ final class Forecast: EvaluationHost {
 extension Planner {
   /// A condition for estimates alone: with constants for what is known of the executions that the plan is for.
   func foreseen(_ condition: TypedExpression) -> TypedExpression {
-    let isOpen = condition.contains { part in
-      switch part.node {
-      case .subplan: true
-      case .parameter: !assumed.isEmpty
-      default: part.isSettingStep
-      }
-    }
-    guard isOpen else { return condition }
+    guard !assumed.isEmpty || condition.contains({ if case .subplan = $0.node { true } else { $0.isSettingStep } })
+    else { return condition }
     func known(_ part: TypedExpression) -> TypedExpression {
-      if let value = soleValue(of: part) { return known(value) }
       if let value = assumed.first(where: { $0.expression.isSame(as: part) })?.value {
         return .constant(value, part.type)
       }
+      if let value = soleValue(of: part) { return known(value) }
       if values != nil, part.isOfSettings, let value = (try? CompiledExpression(part)).flatMap(forecast.value) {
         return .constant(value, part.type)
       }
@@ -92,6 +86,9 @@ extension TypedExpression {
     default: true
     }
   }
+
+  /// Whether only running tells its value, even where parameters and settings are known.
+  var isUnforeseeable: Bool { contains { !$0.isForeseeableStep && !$0.isBareParameter } }
 
   /// Whether it asks for `current_setting`. A plan is kept while settings change, so to a plan they are what parameters are.
   var readsSettings: Bool { contains(\.isSettingStep) }

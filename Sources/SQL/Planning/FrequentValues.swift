@@ -2,7 +2,8 @@ internal import Values
 
 // A kept plan takes `tenant = $1` and `tenant = current_setting('app.tenant')::int` for an average tenant. One that has most of
 // the rows then gets a plan for a few hundred. So a plan says which values stand out in the samples, and an execution with one of
-// them gets a plan that was estimated for it (Session/PlanVariants.swift).
+// them gets a plan that was estimated for it (Session/PlanVariants.swift). What a subquery or a function gives is not known even
+// then: a query that sorts for a page has such a plan as its second one (Session/PlanRace.swift).
 
 /// A parameter, or what settings make, with those of its values that far more rows have than the average one.
 struct FrequentValues: Sendable {
@@ -12,7 +13,7 @@ struct FrequentValues: Sendable {
 }
 
 /// What an expression is taken for in estimates. The plan is right for any other value, too.
-struct AssumedValue {
+struct AssumedValue: Sendable {
   let expression: TypedExpression
   let value: Datum
 }
@@ -23,10 +24,21 @@ extension Planner {
 
   func frequentValues(of plan: PlannedStatement) -> [FrequentValues] {
     guard dependsOnValues, values == nil, assumed.isEmpty, !seeksRareValues else { return [] }
+    return frequentValues(of: plan) { $0.isBareParameter || $0.isOfSettings }
+  }
+
+  /// The most frequent value for each that only running tells.
+  func worstValues(of plan: PlannedStatement) -> [AssumedValue] {
+    frequentValues(of: plan) { $0.isUnforeseeable && slots($0).isEmpty }
+      .map { AssumedValue(expression: $0.expression, value: $0.values[0].value) }
+  }
+
+  private func frequentValues(of plan: PlannedStatement, where isWanted: (TypedExpression) -> Bool) -> [FrequentValues]
+  {
     var found: [FrequentValues] = []
     func note(_ column: TypedExpression, equals other: TypedExpression, in scan: TableScan) {
       guard let slot = column.withoutRelabel.columnSlot, scan.columnSlots.contains(slot),
-        case let value = (soleValue(of: other) ?? other).withoutRelabel, value.isBareParameter || value.isOfSettings,
+        case let value = (soleValue(of: other) ?? other).withoutRelabel, isWanted(value),
         !scan.table.uniquePlaces.contains(slot - scan.base), let known = known(scan.table),
         known.rows >= Cost.leastRows,
         case let frequent = known.frequentValues(slot - scan.base, of: scan.table), !frequent.isEmpty

@@ -35,6 +35,21 @@ extension Planner {
     }
   }
 
+  /// In the place of reading a whole table: `made > (SELECT last FROM sync)` is taken for a third of the rows, and mostly leaves
+  /// a few. So its index is tried first, and given up where it has many. Nil without such an interval.
+  func pathByOpenInterval(_ request: ScanRequest, among paths: [Candidate]) -> AccessPath? {
+    guard mayCombineIndexes, isComputedOnce, rows(request.scan.table) >= 5 * Cost.leastRows else { return nil }
+    // A plan for values does better with parameters, and what is asked for row after row can turn to hashing.
+    let open = paths.filter { way in
+      way.path.listing == nil && (way.path.lower != nil || way.path.upper != nil)
+        && way.path.conditions.contains { foreseen($0).isUnforeseeable }
+    }
+    guard let index = open.min(by: { $0.cost < $1.cost })?.path.index,
+      slots(request.conditions).isSubset(of: request.scan.slots), let list = keyList(index, request, mayBeMost: true)
+    else { return nil }
+    return listPath([list], of: [], request).path
+  }
+
   /// The shortest list, and each further one that makes it cheaper.
   private func combination(of lists: [IndexList], items: [IndexList], _ request: ScanRequest) -> Candidate? {
     var chosen: [IndexList] = []
@@ -54,7 +69,7 @@ extension Planner {
   }
 
   /// What an ordinary index has for the conditions; nil if that might be too much to sort.
-  private func keyList(_ index: IndexDescriptor, _ request: ScanRequest) -> IndexList? {
+  private func keyList(_ index: IndexDescriptor, _ request: ScanRequest, mayBeMost: Bool = false) -> IndexList? {
     let (scan, conditions) = (request.scan, request.conditions)
     guard index.exclusion.isEmpty, let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index, keyColumns: index.keys.map(\.keyColumn))
@@ -64,10 +79,12 @@ extension Planner {
     // The entries of a unique index do not end with their rows' keys.
     let isOrdered = path.equal.count == index.keys.count && !index.refusesDuplicates
     let sizeBytes = share * rows(scan.table) * Double(IndexList.gatheredSizeBytes)
-    guard isOrdered || !mayHaveFew(path, scan.slots) && 4 * sizeBytes < Double(workMemoryBytes) else { return nil }
+    guard isOrdered || mayBeMost || !mayHaveFew(path, scan.slots) && 4 * sizeBytes < Double(workMemoryBytes) else {
+      return nil
+    }
     return IndexList(
       index: index, search: .keys(path), conditions: used.map { conditions[$0] }, isOrdered: isOrdered, share: share,
-      seeks: Double(combinations))
+      seeks: Double(combinations), mayBeMost: mayBeMost)
   }
 
   /// The interval of the primary key that the conditions leave, if it is one.

@@ -96,6 +96,12 @@ extension Planner {
     var chosen = paths.remove(at: best!.place)
     if limit != nil, !paths.isEmpty, mayPassLate(chosen) { hasHoped = true }
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
+    let isReadToEnd = limit == nil || !wanted.isEmpty && Planner.shared(best!.order, wanted) == 0
+    if chosen.path.index == nil, !chosen.path.hasBounds, isReadToEnd, !paths.isEmpty,
+      let path = pathByOpenInterval(request, among: paths)
+    {
+      (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(conditions))
+    }
     chosen.path.reverse = best!.reverse
     return PlanNode(
       .scan(scanPlan(scan, chosen.path, chosen.filter, needed: needed)), rows: resulting,

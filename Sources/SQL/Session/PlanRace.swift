@@ -6,7 +6,8 @@ internal import Values
 // A plan for LIMIT, EXISTS, min or max may count on coming across its rows soon. Where they come late, or never, it reads whole
 // tables, and no statistics tell in advance. So the query's rows are held back, and once it has taken much longer than expected
 // it is planned again without such hopes. When the first plan has cost about what the second would, it waits while that one
-// runs, for a bounded effort. Whichever ends first gives the answer.
+// runs, for a bounded effort. Whichever ends first gives the answer. The other way round, a plan that sorts the few rows of
+// an unknown tenant is followed by one for the largest tenant.
 //
 // 1. All rows are of one plan. When they are too many to be held, the first goes on alone.
 // 2. Effort is counted in the planner's unit, not timed: a busy machine takes the same way as an idle one.
@@ -130,7 +131,10 @@ final class PlanRace {
   /// Nil where there is no other way.
   private func planAgain() throws(SQLError) -> (binder: Binder, plan: PlannedStatement)? {
     let values: ParameterValues? = session.mayPlanForValues ? .lent(first.state.parameters) : nil
-    let (binder, plan) = try origin.plan(session, for: values, mayHope: false)
+    var (binder, plan) = try origin.plan(session, for: values, mayHope: false)
+    if plan.shape == first.plan.shape, !hope.worstValues.isEmpty {
+      (binder, plan) = try origin.plan(session, for: values, assuming: hope.worstValues)
+    }
     guard plan.shape != first.plan.shape, plan.parameterTypes == first.plan.parameterTypes,
       plan.columns.map(\.description.type) == first.columns.map(\.type)
     else {

@@ -56,6 +56,20 @@ import Testing
     #expect(session.lines("EXPLAIN EXECUTE p (997)").contains { $0.contains("t_tenant_idx") })
   }
 
+  @Test(arguments: ["(SELECT tenant FROM t WHERE id = #)", "tenant_of(#)"])
+  func aTenantThatOnlyRunningTellsGetsASecondPlan(_ tenant: String) {
+    _ = session.lines(
+      "CREATE FUNCTION tenant_of(int) RETURNS int STABLE LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT tenant FROM t WHERE id = $1); END $$"
+    )
+    for (id, value) in [(10, 0), (997, 997), (16, 1)] {
+      let query = "SELECT id FROM t WHERE tenant = \(tenant.replacing("#", with: "\(id)")) ORDER BY made LIMIT 5"
+      let lines = session.lines("EXPLAIN ANALYZE \(query)")
+      #expect(lines.contains { $0.contains("Second Plan (answered)") } == (value != 997), "\(lines)")
+      #expect(
+        session.lines(query) == session.lines("SELECT id FROM t WHERE tenant + 0 = \(value) ORDER BY made + 0 LIMIT 5"))
+    }
+  }
+
   /// Whatever changes between two executions, they answer as a statement with constants does.
   @Test(arguments: 0..<2)
   func answersAreThoseOfTheValues(seed: UInt64) {

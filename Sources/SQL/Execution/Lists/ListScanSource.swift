@@ -134,7 +134,7 @@ final class ListScanSource: TableSource {
     guard unsafe isFirst || transaction.isolation != .serializable else { return nil }
     let limit = state.services.workMemoryBytes / IndexList.gatheredSizeBytes
     let list = maker.gathered(unsafe try bounds.ranges(frame, &context), limit: limit)
-    if isFirst, try !list.gather(most: .max) { return nil }
+    if isFirst, try !list.gather(most: listing.mayBeMost ? listing.mostGathered : .max) { return nil }
     return list
   }
 
