@@ -55,7 +55,7 @@ struct Replanning {
         tables += 1
         guard scan.path.lower == nil, scan.path.upper == nil else {
           let wide = Self.costIfWide(scan.path, node.cost)
-          let isFiltered = scan.filter?.hasOpenValue == true || scan.entryFilter?.hasOpenValue == true
+          let isFiltered = scan.filter?.hasParameter == true || scan.entryFilter?.hasParameter == true
           if sortsForFew || isFiltered { interval = max(interval, wide) }
           // Many rows are better read in their table's order, and joined by hash.
           if joins || scan.path.index != nil && !scan.path.isIndexOnly,
@@ -66,8 +66,9 @@ struct Replanning {
           return
         }
         if !scan.path.hasBounds || scan.filter?.hasOpenValue == true { read += node.cost }
-        // Under LIMIT a scan is cheap only if its filter lets enough rows through.
-        if scan.filter?.hasOpenValue == true { most = max(most, node.cost) }
+        // Under LIMIT a scan is cheap only if its filter lets enough rows through. Every page under a policy would be planned
+        // twice for that: settings leave it to a second plan.
+        if scan.filter?.hasParameter == true { most = max(most, node.cost) }
       }
     }
     cost = min(cost, read)

@@ -136,7 +136,7 @@ import Testing
       #expect(done.rechecked == done.fetched && done.rows > 5, "\(query): \(done)")
     }
     #expect(try work("id", "tags && '{5, 11}'").fetched == 0)
-    #expect(try work("a", "words @@ (SELECT 'w1'::tsquery)", "DESC LIMIT 5").entries < 150)
+    #expect(try work("a", "words @@ (SELECT 'w1'::tsquery LIMIT 1)", "DESC LIMIT 5").entries < 150)
     #expect(try work("a", "to_tsvector('simple', body) @@ 'w2' AND id > 2900").entries < 100)
     // The long list is not worth its reading.
     #expect(try work("a", "words @@ 'w1 & w101'").entries < 700)
@@ -152,7 +152,8 @@ import Testing
     twins.both("UPDATE # SET tags = ARRAY(SELECT generate_series(1000, 1000 + id / 1000 * 12)) || id / 200")
     for condition in [
       "tags && ARRAY(SELECT generate_series(0, 12))", "tags && ARRAY(SELECT generate_series(1000, 1030))",
-      "words @@ (SELECT 'w:* & w2:*'::tsquery)", "id BETWEEN 100 AND 400 AND words @@ (SELECT 'w:*'::tsquery)",
+      "words @@ (SELECT 'w:* & w2:*'::tsquery LIMIT 1)",
+      "id BETWEEN 100 AND 400 AND words @@ (SELECT 'w:*'::tsquery LIMIT 1)",
     ] {
       for order in ["id", "id DESC"] {
         #expect(try twins.work("SELECT id FROM # WHERE \(condition) ORDER BY \(order)").rows > 200)
@@ -163,7 +164,7 @@ import Testing
   @Test func longQueriesAreSearchedAndDeepOnesTested() throws {
     let twins = try Twins()
     let long =
-      "SELECT id FROM found WHERE words @@ (SELECT '\((100..<1300).map { "w\($0)" }.joined(separator: "|"))'::tsquery)"
+      "SELECT id FROM found WHERE words @@ (SELECT '\((100..<1300).map { "w\($0)" }.joined(separator: "|"))'::tsquery LIMIT 1)"
     #expect(twins.plan(long).contains(/entries=[1-9]\d* fetched=0/))
     #expect(twins.session.lines(long) == twins.both("SELECT id FROM # WHERE words @@ 'w101 | w700' ORDER BY id"))
     let deep = String(repeating: "w11 & (w5 | ", count: 40) + "w2" + String(repeating: ")", count: 40)
@@ -188,7 +189,7 @@ import Testing
     let twins = try Twins()
     let said = twins.both(
       """
-      BEGIN; DECLARE some_rows CURSOR FOR SELECT id FROM # WHERE words @@ (SELECT 'w2 & !w3'::tsquery) ORDER BY id; FETCH 3 some_rows;
+      BEGIN; DECLARE some_rows CURSOR FOR SELECT id FROM # WHERE words @@ (SELECT 'w2 & !w3'::tsquery LIMIT 1) ORDER BY id; FETCH 3 some_rows;
       DELETE FROM # WHERE id % 5 = 0; UPDATE # SET words = 'w2' WHERE id % 7 = 0; FETCH ALL some_rows; ROLLBACK
       """)
     #expect(said.count > 500)
