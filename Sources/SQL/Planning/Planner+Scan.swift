@@ -55,6 +55,12 @@ extension Planner {
     let request = ScanRequest(scan: scan, conditions: conditions, keys: keys, needed: needed, rows: resulting)
     addListPaths(request, items: items, isLimited: limit != nil, to: &paths)
     if seeksRareValues, paths.contains(where: { !$0.path.equal.isEmpty }) { paths.removeAll { $0.path.equal.isEmpty } }
+    // Costs are rough. For a frequent value, the index of the usual plan is given up only for a clear gain.
+    if !assumed.isEmpty, paths.first?.path.hasBounds == false,
+      conditions.contains(where: { !foreseen($0).isSame(as: $0) })
+    {
+      paths[0].weight *= 3
+    }
     var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double, lead: Double)?
     for place in paths.indices {
       // What is in all of the order one way is not better the other.
@@ -96,11 +102,13 @@ extension Planner {
     var chosen = paths.remove(at: best!.place)
     if limit != nil, !paths.isEmpty, mayPassLate(chosen) { hasHoped = true }
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
-    let isReadToEnd = limit == nil || !wanted.isEmpty && Planner.shared(best!.order, wanted) == 0
+    let isReadToEnd = limit == nil || !mayHope || !wanted.isEmpty && Planner.shared(best!.order, wanted) == 0
     if chosen.path.index == nil, !chosen.path.hasBounds, isReadToEnd, !paths.isEmpty,
       let path = pathByOpenInterval(request, among: paths)
     {
       (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(conditions))
+      // A second plan is tried when the first has cost as much, and given up if it costs more.
+      if !mayHope, limit != nil { chosen.cost = Cost.leastRows }
     }
     chosen.path.reverse = best!.reverse
     return PlanNode(

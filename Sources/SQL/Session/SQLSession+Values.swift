@@ -42,7 +42,11 @@ struct Replanning {
     var interval = 0.0
     for root in plan.roots {
       var (sortsForFew, isLimited, joins) = (false, false, false)
+      var choosing: [TypedExpression] = []
       root.visit { node in
+        if case .members(let members) = node.kind {
+          choosing += members.pruning.flatMap(\.path.conditions).filter { $0.hasOpenValue && !choosing.has($0) }
+        }
         switch node.kind {
         case .topN: sortsForFew = true
         case .limit: isLimited = true
@@ -53,6 +57,14 @@ struct Replanning {
       root.visit { node in
         guard case .scan(let scan) = node.kind else { return }
         tables += 1
+        // The values only choose the partition, whose plan is its own already.
+        if !choosing.isEmpty, scan.scan.isMember,
+          case let own = scan.path.conditions + [scan.filter, scan.entryFilter].flatMap({ $0?.conjuncts ?? [] }),
+          case let open = own.filter(\.hasOpenValue), !open.isEmpty,
+          open.allSatisfy({ $0.equated != nil && choosing.has($0) })
+        {
+          return
+        }
         guard scan.path.lower == nil, scan.path.upper == nil else {
           let wide = Self.costIfWide(scan.path, node.cost)
           let isFiltered = scan.filter?.hasParameter == true || scan.entryFilter?.hasParameter == true

@@ -30,6 +30,14 @@ import Testing
     #expect(long.entries < 600 && long.fetched == 0)
   }
 
+  @Test func aPageGetsItAsItsSecondPlan() {
+    _ = session.lines(
+      "INSERT INTO t SELECT i, i FROM generate_series(6001, 40000) i; ANALYZE t; UPDATE sync SET last = 39990")
+    let query = "SELECT id, name FROM t WHERE made > (SELECT last FROM sync) ORDER BY id LIMIT 2"
+    #expect(session.lines("EXPLAIN ANALYZE \(query)").contains { $0.contains("Second Plan (answered)") })
+    #expect(session.lines(query) == ["id | name", "39991 | NULL", "39992 | NULL"])
+  }
+
   @Test(arguments: ["(SELECT last FROM sync)", "last()"])
   func answersAreThoseOfTheTable(_ bound: String) {
     let statements = [

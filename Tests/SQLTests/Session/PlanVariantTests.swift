@@ -56,6 +56,22 @@ import Testing
     #expect(session.lines("EXPLAIN EXECUTE p (997)").contains { $0.contains("t_tenant_idx") })
   }
 
+  @Test func anIndexIsGivenUpOnlyForAClearGain() {
+    _ = session.lines("PREPARE p (int) AS SELECT max(name || made) FROM t WHERE tenant = $1")
+    #expect(session.lines("EXPLAIN EXECUTE p (0)").contains { $0.contains("Seq Scan") })
+    #expect(session.lines("EXPLAIN EXECUTE p (1)").contains { $0.contains("t_tenant_idx") })
+  }
+
+  @Test func aValueThatChoosesAPartitionIsNotPlannedFor() {
+    _ = session.lines(
+      """
+      CREATE TABLE r (LIKE t) PARTITION BY LIST (tenant); CREATE TABLE r0 PARTITION OF r FOR VALUES IN (0);
+      CREATE TABLE r1 PARTITION OF r FOR VALUES IN (1); INSERT INTO r SELECT * FROM t WHERE tenant < 2; ANALYZE r;
+      PREPARE p (int) AS SELECT sum(made) FROM r WHERE tenant = $1
+      """)
+    #expect(session.lines("EXPLAIN EXECUTE p (1)").contains { $0.contains("tenant = $1") })
+  }
+
   @Test(arguments: ["(SELECT tenant FROM t WHERE id = #)", "tenant_of(#)"])
   func aTenantThatOnlyRunningTellsGetsASecondPlan(_ tenant: String) {
     _ = session.lines(
