@@ -3,6 +3,7 @@ import SQL
 import Testing
 
 /// Conditions that an index serves only roughly, so that its rows are tested again: a table with one answers as a table without, and reads less.
+/// `(SELECT … LIMIT 1)` hides a value from the planner, so that the index is searched whatever it is.
 @Suite struct SearchIndexTests {
   /// The same rows in `found`, which has the index, and in `bare`.
   private struct Twins {
@@ -228,8 +229,8 @@ import Testing
     for _ in 0..<40 {
       let test =
         random.below(3) == 0
-        ? "@> (SELECT \(values[random.below(values.count - 1)]))"
-        : "\(["&&", "@>", "<@", "-|-", "="][random.below(5)]) (SELECT \(range()))"
+        ? "@> (SELECT \(values[random.below(values.count - 1)]) LIMIT 1)"
+        : "\(["&&", "@>", "<@", "-|-", "="][random.below(5)]) (SELECT \(range()) LIMIT 1)"
       twins.compare("SELECT id FROM $ WHERE id % 2 = 1 AND v \(test) ORDER BY id + 0", seed: 1)
     }
     #expect(twins.helped >= 10)
@@ -246,11 +247,12 @@ import Testing
     for _ in 0..<60 {
       let pattern = ["a.*", "*.b", "a*.b", "ab.a.*{1}"][random.below(4)]
       let tests = [
-        "v @> (SELECT '\(path())'::ltree)", "v ~ (SELECT '\(pattern)'::lquery)",
-        "v <@ (SELECT ARRAY['\(path())', 'b.a']::ltree[])",
+        "v @> (SELECT '\(path())'::ltree LIMIT 1)", "v ~ (SELECT '\(pattern)'::lquery LIMIT 1)",
+        "v <@ (SELECT ARRAY['\(path())', 'b.a']::ltree[] LIMIT 1)",
       ]
       let tenant = ["0", "1", "2", "NULL::int", "5000000000"][random.below(5)]
-      let query = "SELECT id FROM $ WHERE tenant = (SELECT \(tenant)) AND \(tests[random.below(3)]) ORDER BY id + 0"
+      let query =
+        "SELECT id FROM $ WHERE tenant = (SELECT \(tenant) LIMIT 1) AND \(tests[random.below(3)]) ORDER BY id + 0"
       twins.compare(query, seed: seed)
       let plan = twins.session.lines("EXPLAIN " + query.replacing("$", with: "found"))
       #expect(plan.contains { $0.contains("Index Cond") && $0.contains("(v ") }, "\(plan)")
@@ -266,11 +268,11 @@ import Testing
     for given in ["0", "1", "2", "3", "4", "NULL::int", "5000000001"] {
       for skipped in [0, 8, 95, 495] {
         let query = """
-          SELECT v <-> '(7, 7)' FROM $ WHERE tenant = (SELECT \(given)) ORDER BY 1 OFFSET (SELECT \(skipped)) LIMIT 4
+          SELECT v <-> '(7, 7)' FROM $ WHERE tenant = (SELECT \(given) LIMIT 1) ORDER BY 1 OFFSET (SELECT \(skipped) LIMIT 1) LIMIT 4
           """
         twins.compare(query, seed: seed)
       }
-      let first = "SELECT v <-> '(7, 7)' FROM $ WHERE tenant = (SELECT \(given)) ORDER BY 1 LIMIT 4"
+      let first = "SELECT v <-> '(7, 7)' FROM $ WHERE tenant = (SELECT \(given) LIMIT 1) ORDER BY 1 LIMIT 4"
       twins.compare(first, seed: seed)
       #expect(
         twins.session.lines("EXPLAIN " + first.replacing("$", with: "found")).contains { $0.contains("Order By") })
@@ -308,7 +310,7 @@ import Testing
     let cases = [
       ("room = 1 AND v @> 3001", "3001"), ("v && '[3000,3002)'", "2999 3001"),
       ("room = 1 AND v <@ '[3000,3006)'", "4 3001"), ("room = 2 AND v @> '[3000,3002)'::int4range", "2999"),
-      ("room = 2 AND v @> (SELECT 'empty'::int4range) AND id + 0 < 9", "2 5 8"),
+      ("room = 2 AND v @> (SELECT 'empty'::int4range LIMIT 1) AND id + 0 < 9", "2 5 8"),
       ("room = 1 AND v @> ANY ('{3001, 7, 8, 7}'::int[])", "7 3001"),
       ("room = 1 AND v && '{[7,8), [9,10), [3001,3002)}'::int4multirange", "7 3001"),
       ("room = 1 AND v >> int4range(0, 5995)", "5995 5998"), ("room = 1 AND '[10,11)' >> v", "1 7"),
@@ -441,7 +443,7 @@ import Testing
     _ = twins.session.lines("SET TIME ZONE '\(zone)'")
     let others = ["date", "timestamp", "timestamptz"].filter { $0 != type }
     for _ in 0..<90 {
-      let value = "(SELECT \(moment(others[random.below(2)])))"
+      let value = "(SELECT \(moment(others[random.below(2)])) LIMIT 1)"
       let condition = ["v = \(value)", "v < \(value)", "v <= \(value)", "\(value) < v", "v >= \(value)"][
         random.below(5)]
       twins.compare("SELECT id FROM $ WHERE \(condition) ORDER BY id", seed: 1)
