@@ -47,3 +47,7 @@ SELECT count(mail) FROM ticket WHERE made > (SELECT max(made) - interval '100 mi
 -- 13 a page of the tenant that a table names
 SELECT id FROM ticket WHERE tenant = (SELECT tenant FROM ticket WHERE id = 10) ORDER BY made DESC LIMIT 10;
 -- or: id = 10 => id = 2997
+
+-- 14 a page of the tenant that a join gives
+SELECT t.id FROM ticket t JOIN ticket own ON own.tenant = t.tenant WHERE own.id = 10 ORDER BY t.made DESC LIMIT 10;
+-- or: id = 10 => id = 2997

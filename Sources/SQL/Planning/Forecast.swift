@@ -26,11 +26,30 @@ final class Forecast: EvaluationHost {
   }
 
   /// Of an expression without columns; nil where it fails.
+  func value(_ expression: TypedExpression) -> Datum? { (try? CompiledExpression(expression)).flatMap(value) }
+
   func value(_ expression: CompiledExpression) -> Datum? {
     arena.reset()
     var context = makeContext(arena)
     let none = ValueBuffer(1)
     return withExtendedLifetime(none) { (try? expression.value(none.frame, &context)).map { Datum($0) } }
+  }
+
+  /// An expression over the places of a table's columns, for each of some stored rows: nil where it fails, or lacks a column.
+  func map<T>(
+    _ expression: TypedExpression, over rows: some Sequence<[UInt8]>, of table: TableDescriptor, _ take: (Value) -> T
+  ) -> [T?] {
+    let program = try? CompiledExpression(expression)
+    let decoder = RowDecoder(table.layout, columns: expression.columnsUsed.sorted())
+    let values = ValueBuffer(table.columns.count)
+    var context = makeContext(arena)
+    return rows.map { row in
+      arena.reset()
+      return Bytes.with(row) { bytes in
+        guard unsafe (try? decoder.decodeUncut(bytes, into: values.base)) == true else { return nil }
+        return (try? program?.value(values.frame, &context)).map(take)
+      }
+    }
   }
 
   private static let refusal = SQLError(.featureNotSupported, "this function cannot be called for an estimate")
@@ -53,7 +72,7 @@ extension Planner {
         return .constant(value, part.type)
       }
       if let value = soleValue(of: part) { return known(value) }
-      if values != nil, part.isOfSettings, let value = (try? CompiledExpression(part)).flatMap(forecast.value) {
+      if values != nil, part.isOfSettings, let value = forecast.value(part) {
         return .constant(value, part.type)
       }
       return part.mapChildren(known)

@@ -11,15 +11,16 @@ struct Hope: Sendable {
   let patience: Double
   /// What it is expected to cost if there are no rows.
   let mostCost: Double
-  /// Where it sorts for a page, and counts on values that few rows have: what they might be instead.
-  let worstValues: [AssumedValue]
+  /// Where it sorts for a page, and counts on values that few rows have: how many different values their columns would have,
+  /// were all as frequent as the most frequent.
+  let worstDistinct: [FrameSlot: Double]
 
   init?(_ plan: PlannedStatement, of query: BoundQuery, _ planner: Planner) {
     guard case .query(let root) = plan.body, root.rows <= Self.mostRows else { return nil }
     var sortsForPage = false
     root.visit { if case .topN = $0.kind { sortsForPage = true } }
-    worstValues = sortsForPage ? planner.worstValues(of: plan) : []
-    guard planner.hasHoped || !worstValues.isEmpty, !planner.binder.mayPass,
+    worstDistinct = sortsForPage ? planner.worstDistinct(of: plan) : [:]
+    guard planner.hasHoped || !worstDistinct.isEmpty, !planner.binder.mayPass,
       plan.commonTables.allSatisfy({ if case .query = $0.body { true } else { false } }), planner.isPure(query),
       !planner.hasSlowCalls(query)
     else { return nil }

@@ -144,9 +144,12 @@ final class JoinPlanner {
   private func size(_ known: JoinCluster.EqualityClass, _ chosen: ChosenKeys?, sparse: inout RelationSet)
     -> JoinOrder.Class
   {
-    JoinOrder.Class(
+    let assumed =
+      chosen?.distinct.ofPassing
+      ?? known.members.compactMap { $0.column.withoutRelabel.columnSlot.flatMap { planner.assumedDistinct[$0] } }.min()
+    return JoinOrder.Class(
       known.members.map { member in
-        if let chosen { return .init(member.leaf, distinct: chosen.distinct.ofPassing) }
+        if let assumed { return .init(member.leaf, distinct: assumed) }
         guard let count = distinctValues(member.column) else {
           return .init(member.leaf, distinct: bases[member.leaf].rows)
         }

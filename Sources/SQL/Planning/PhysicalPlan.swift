@@ -169,6 +169,9 @@ package struct ScanPlan: Sendable {
   var needed: SlotSet
   /// The long columns of which nothing but the size is asked.
   var measuredPlaces: [Int] = []
+
+  /// Its bounds, and all that it tests.
+  var conditions: [TypedExpression] { path.conditions + [filter, entryFilter].flatMap { $0?.conjuncts ?? [] } }
 }
 
 package struct SystemScan: Sendable {

@@ -387,8 +387,13 @@ extension Planner {
   /// What a key is made of, over the scan's slots.
   func expression(of key: IndexKey, _ scan: TableScan) -> TypedExpression? {
     if let column = key.column { return .column(scan.base + column - 1, scan.table.column(column).type) }
-    return key.expression.flatMap { try? binder.rowValue($0.tree, scan.table, .indexExpression) }?.shifted(
-      by: scan.base)
+    guard let stored = key.expression else { return nil }
+    let text = Array(stored.text.utf8)
+    if keyExpressions[scan.table.id]?[text] == nil {
+      keyExpressions[scan.table.id, default: [:]][text] = try? binder.rowValue(
+        stored.tree, scan.table, .indexExpression)
+    }
+    return keyExpressions[scan.table.id]?[text]?.shifted(by: scan.base)
   }
 
   /// Whether an index's entry, which has its own columns and the row's key, is enough for what is `needed` and for a condition.

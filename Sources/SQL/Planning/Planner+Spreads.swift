@@ -137,30 +137,19 @@ extension Planner {
       slot = part.columnSlot
       return slot != nil
     }
-    guard let (table, base, _) = slot.flatMap(estimatedTable),
-      let key = computedKeys(of: table, at: base).first(where: { $0.expression.isSame(as: expression) })
-    else { return nil }
-    guard !table.isPartitioned, case let rows = rows(table) else { return nil }
-    if key.isUnique { return Spread(rows: rows, distinct: rows) }
+    guard let (table, base, _) = slot.flatMap(estimatedTable), !table.isPartitioned else { return nil }
+    // The expression of a partial index may have no meaning for other rows.
+    let indexes = table.secondaryIndexes.filter { index in
+      !index.hasItems && index.predicate == nil
+        && index.keys.contains { key in
+          key.column == nil && isSubject(expression, key, TableScan(table: table, base: base, alias: table.name))
+        }
+    }
+    guard !indexes.isEmpty, case let rows = rows(table) else { return nil }
+    if indexes.contains(where: { $0.isUnique && $0.keys.count == 1 }) { return Spread(rows: rows, distinct: rows) }
     guard let known = known(table), !expression.isSlow, !expression.contains({ !$0.isForeseeableStep }) else {
       return nil
     }
     return Spread(known.column(computedBy: expression.shifted(by: -base), of: table, forecast), known)
-  }
-
-  private func computedKeys(of table: TableDescriptor, at base: FrameSlot)
-    -> [(expression: TypedExpression, isUnique: Bool)]
-  {
-    guard table.secondaryIndexes.contains(where: { $0.keys.contains { $0.column == nil } }) else { return [] }
-    if let known = computedKeys[table.id]?[base] { return known }
-    let scan = TableScan(table: table, base: base, alias: table.name)
-    // The expression of a partial index may have no meaning for other rows.
-    let found = table.secondaryIndexes.filter { !$0.hasItems && $0.predicate == nil }.flatMap { index in
-      index.keys.filter { $0.column == nil }.compactMap { expression(of: $0, scan) }.map {
-        (expression: plain($0.withoutRelabel), isUnique: index.isUnique && index.keys.count == 1)
-      }
-    }
-    computedKeys[table.id, default: [:]][base] = found
-    return found
   }
 }

@@ -78,8 +78,8 @@ final class Planner {
   /// The partitions and children that scans read, by where their columns begin, and the one that is being planned.
   var readMembers: [FrameSlot: ReadMembers] = [:]
   var plannedMember: (base: FrameSlot, table: TableDescriptor)?
-  /// The expressions of indexes, by table and by where its columns begin.
-  var computedKeys: [ObjectID: [FrameSlot: [(expression: TypedExpression, isUnique: Bool)]]] = [:]
+  /// The expressions of keys that were bound, by table and text.
+  var keyExpressions: [ObjectID: [[UInt8]: TypedExpression]] = [:]
   /// A foreign key mostly asks for values that few rows have, or none, however common the average one is.
   var seeksRareValues = false
   /// Whether a table that was asked for has any, and whether a plan is being made that fetches them late.
@@ -93,7 +93,7 @@ final class Planner {
   var isComputedOnce: Bool { !isRepeated && lookupDepth == 0 }
   /// How many more may be, within two others.
   var deepLookupsLeft = 64
-  /// While a lookup is planned for `ChosenKeys`: how many different values its column counts as having.
+  /// How many different values columns count as having: in a lookup for `ChosenKeys`, and see `Hope.worstDistinct`.
   var assumedDistinct: [FrameSlot: Double] = [:]
   /// No skip scan is planned that is expected to seek so often: see `withFewSeeks`.
   var mostSeeks = Double.infinity

@@ -145,7 +145,7 @@ final class SampledTable {
 
   /// With constants for the calls that are the same for all rows: the statement computes those once, and so must its estimate.
   private func computedAhead(_ part: TypedExpression) -> TypedExpression {
-    guard SteadyValue.isKept(part), let value = (try? CompiledExpression(part)).flatMap(forecast.value) else {
+    guard SteadyValue.isKept(part), let value = forecast.value(part) else {
       return part.mapChildren(computedAhead)
     }
     return .constant(value, part.type)
@@ -188,7 +188,8 @@ final class SampledTable {
     (operands[place], operands[1 - place]) = (.column(0, subject.type), computedAhead(operands[1 - place]))
     guard let test = try? CompiledExpression(TypedExpression(.call(function, operands), .bool), asCondition: true)
     else { return nil }
-    let vectors = sample.columns.words(subject.shifted(by: -base), count: count) { computed(subject) }
+    let call = subject.shifted(by: -base)
+    let vectors = sample.columns.words(call, count: count) { computed(call) }
     var context = forecast.makeContext(arena)
     return SampleRows(first: count) { row in
       arena.reset()
@@ -199,19 +200,9 @@ final class SampledTable {
 
   /// For each row; null where it fails, or is much longer than a row of a sample.
   private func computed(_ expression: TypedExpression) -> [Datum] {
-    let program = try? CompiledExpression(expression)
-    let decoder = RowDecoder(table.layout, columns: expression.columnsUsed.map { $0 - base }.sorted())
-    var context = forecast.makeContext(arena)
-    return sample.rows.prefix(count).map { row in
-      arena.reset()
-      return Bytes.with(row) { bytes in
-        guard unsafe (try? decoder.decodeUncut(bytes, into: values.base + base)) == true,
-          let value = try? program?.value(values.frame, &context), !value.isNull,
-          value.bytes.count < 2 * AbridgedRow.leastSizeBytes
-        else { return .null }
-        return Datum(value)
-      }
-    }
+    forecast.map(expression, over: sample.rows.prefix(count), of: table) { value in
+      !value.isNull && value.bytes.count < 2 * AbridgedRow.leastSizeBytes ? Datum(value) : .null
+    }.map { $0 ?? .null }
   }
 
   /// Rows for which a pattern need not be tried, since they do not begin as it does.
@@ -259,13 +250,10 @@ final class SampledTable {
   private func value(_ constant: TypedExpression, like subject: TypedExpression) -> Value? {
     guard ValueOrder(constant.type.id) == ValueOrder(subject.type.id) else { return nil }
     if let datum = constant.constantValue { return datum.isNull ? nil : datum.value(in: arena) }
-    guard subject.withoutRelabel.isColumn, !constant.contains(\.isColumn),
-      let program = try? CompiledExpression(constant)
-    else { return nil }
-    var context = forecast.makeContext(arena)
-    return withExtendedLifetime(program) {
-      (try? program.value(values.frame, &context)).flatMap { $0.isNull ? nil : $0.copied(into: arena) }
+    guard subject.withoutRelabel.isColumn, !constant.contains(\.isColumn), let datum = forecast.value(constant) else {
+      return nil
     }
+    return datum.isNull ? nil : datum.value(in: arena)
   }
 
   /// Nil of what is no column of the table.

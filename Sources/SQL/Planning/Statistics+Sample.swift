@@ -40,22 +40,13 @@ extension TableStatistics {
   /// What the sample tells of an expression over the places of the columns; nil where it fails for most rows.
   func column(computedBy key: TypedExpression, of table: TableDescriptor, _ forecast: Forecast) -> Column? {
     sample.columns.column(computedBy: key) {
-      guard let order = ValueOrder(key.type.id), let program = try? CompiledExpression(key) else { return nil }
-      let decoder = RowDecoder(table.layout, columns: key.columnsUsed.sorted())
-      let (values, arena) = (ValueBuffer(table.columns.count), Arena(initialBytes: 256))
-      var context = forecast.makeContext(arena)
-      var (counts, looked) = ([UInt64: Int](), 0)
-      for row in sample.rows {
-        arena.reset()
-        Bytes.with(row) { bytes in
-          guard unsafe (try? decoder.decodeUncut(bytes, into: values.base)) == true,
-            let value = try? program.value(values.frame, &context)
-          else { return }
-          looked += 1
-          if !value.isNull { counts[order.hash(value), default: 0] += 1 }
-        }
+      guard let order = ValueOrder(key.type.id) else { return nil }
+      let found = forecast.map(key, over: sample.rows, of: table) {
+        (isNull: $0.isNull, hash: $0.isNull ? 0 : order.hash($0))
       }
-      return 2 * looked > sample.rows.count ? Column(counts, among: looked, of: counted) : nil
+      .compactMap(\.self)
+      let counts = Dictionary(found.filter { !$0.isNull }.map { ($0.hash, 1) }, uniquingKeysWith: +)
+      return 2 * found.count > sample.rows.count ? Column(counts, among: found.count, of: counted) : nil
     }
   }
 }

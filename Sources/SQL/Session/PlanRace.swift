@@ -31,16 +31,16 @@ struct PlanOrigin {
     return session.transaction?.isolation != .serializable || session.transaction?.isMindfulOfReads == false
   }
 
-  func plan(
-    _ session: SQLSession, for values: ParameterValues?, assuming assumed: [AssumedValue] = [], mayHope: Bool = true
-  ) throws(SQLError)
+  /// - Parameter assuming: tells the planner what to count on.
+  func plan(_ session: SQLSession, for values: ParameterValues?, assuming: (Planner) -> Void = { _ in })
+    throws(SQLError)
     -> (binder: Binder, plan: PlannedStatement)
   {
     let binder = try session.makeBinder(parameterTypes: types)
     (binder.variables, binder.transitions) = (variables, transitions)
     binder.allowInlinedQueries()
     let planner = session.makePlanner(binder, values: values, reading: rowsRead)
-    (planner.assumed, planner.mayHope) = (assumed, mayHope)
+    assuming(planner)
     return (binder, try SQLSession.plan(statement, binder, planner))
   }
 }
@@ -131,9 +131,9 @@ final class PlanRace {
   /// Nil where there is no other way.
   private func planAgain() throws(SQLError) -> (binder: Binder, plan: PlannedStatement)? {
     let values: ParameterValues? = session.mayPlanForValues ? .lent(first.state.parameters) : nil
-    var (binder, plan) = try origin.plan(session, for: values, mayHope: false)
-    if plan.shape == first.plan.shape, !hope.worstValues.isEmpty {
-      (binder, plan) = try origin.plan(session, for: values, assuming: hope.worstValues)
+    var (binder, plan) = try origin.plan(session, for: values) { $0.mayHope = false }
+    if plan.shape == first.plan.shape, !hope.worstDistinct.isEmpty {
+      (binder, plan) = try origin.plan(session, for: values) { $0.assumedDistinct = hope.worstDistinct }
     }
     guard plan.shape != first.plan.shape, plan.parameterTypes == first.plan.parameterTypes,
       plan.columns.map(\.description.type) == first.columns.map(\.type)

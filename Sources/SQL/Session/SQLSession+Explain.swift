@@ -87,7 +87,7 @@ extension SQLSession {
       rowsRead: rowsRead, settings: settings.meaning)
     var (binder, plan) = try origin.plan(self, for: nil)
     if let assumed = try PlanVariants(plan)?.assumed(.given(values), self), !assumed.isEmpty, mayPlanForValues {
-      (binder, plan) = try origin.plan(self, for: nil, assuming: assumed)
+      (binder, plan) = try origin.plan(self, for: nil) { $0.assumed = assumed }
     }
     if var replanning = Replanning(plan), mayPlanForValues {
       let other = try origin.plan(self, for: .given(values))

@@ -58,9 +58,7 @@ struct Replanning {
         guard case .scan(let scan) = node.kind else { return }
         tables += 1
         // The values only choose the partition, whose plan is its own already.
-        if !choosing.isEmpty, scan.scan.isMember,
-          case let own = scan.path.conditions + [scan.filter, scan.entryFilter].flatMap({ $0?.conjuncts ?? [] }),
-          case let open = own.filter(\.hasOpenValue), !open.isEmpty,
+        if !choosing.isEmpty, scan.scan.isMember, case let open = scan.conditions.filter(\.hasOpenValue), !open.isEmpty,
           open.allSatisfy({ $0.equated != nil && choosing.has($0) })
         {
           return

@@ -30,6 +30,14 @@ import Testing
     #expect(long.entries < 600 && long.fetched == 0)
   }
 
+  @Test func beyondItsMemoryTheTableIsRead() throws {
+    _ = session.lines("INSERT INTO t SELECT i, i FROM generate_series(6001, 40000) i; ANALYZE t")
+    #expect(try counts(last: 39000) == (1000, 1000))
+    _ = session.lines("SET work_mem = '64kB'")
+    #expect(try counts(last: 39000).fetched == 0)
+    #expect(session.lines("SELECT count(*), count(name) FROM t WHERE made > (SELECT last FROM sync)")[1] == "1000 | 0")
+  }
+
   @Test func aPageGetsItAsItsSecondPlan() {
     _ = session.lines(
       "INSERT INTO t SELECT i, i FROM generate_series(6001, 40000) i; ANALYZE t; UPDATE sync SET last = 39990")

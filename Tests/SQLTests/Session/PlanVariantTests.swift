@@ -86,6 +86,44 @@ import Testing
     }
   }
 
+  @Test(arguments: [
+    "t JOIN account a ON a.id = t.tenant WHERE a.name = 'a#'",
+    "t WHERE tenant IN (SELECT id FROM account WHERE name = 'a#')",
+    "t JOIN account a ON a.id = t.tenant JOIN t u ON u.id = t.id / 2 WHERE a.name = 'a#'",
+  ])
+  func aTenantThatAJoinGivesGetsASecondPlan(_ source: String) {
+    _ = session.lines(
+      """
+      CREATE TABLE account (id int PRIMARY KEY, name text UNIQUE);
+      INSERT INTO account SELECT i, 'a' || i FROM generate_series(0, 2999) i; ANALYZE account
+      """)
+    for tenant in [0, 997] {
+      let query = "SELECT t.id FROM \(source.replacing("#", with: "\(tenant)")) ORDER BY t.made LIMIT 5"
+      let lines = session.lines("EXPLAIN ANALYZE \(query)")
+      #expect(lines.contains { $0.contains("Second Plan (answered)") } == (tenant == 0), "\(lines)")
+      #expect(session.lines(query) == session.lines(query.replacing("t.made", with: "t.made + 0")))
+    }
+  }
+
+  /// More kinds of executions than plans are kept for, and more equalities than are looked at.
+  @Test func beyondTheLimitsTheUsualPlanAnswers() {
+    let names = ["a", "b", "c", "d", "e"]
+    let values = names.indices.map { "CASE WHEN i / \(1 << $0) % 2 = 0 THEN 0 ELSE i % 400 + 1 END \(names[$0])" }
+    let tests = names.indices.map { "\(names[$0]) = $\($0 + 1)" }.joined(separator: " AND ")
+    _ = session.lines(
+      """
+      CREATE TABLE w AS SELECT i, \(values.joined(separator: ", ")) FROM generate_series(0, 3199) i;
+      \(names.map { "CREATE INDEX ON w (\($0));" }.joined()) ANALYZE w; PREPARE p AS SELECT sum(i) FROM w WHERE \(tests)
+      """)
+    for row in 0..<32 {
+      let given = names.indices.map { row >> $0 & 1 == 0 ? 0 : row + 1 }
+      let sum = (0..<3200).filter { i in names.indices.allSatisfy { given[$0] == (i >> $0 & 1 == 0 ? 0 : i % 400 + 1) }
+      }
+      .reduce(0, +)
+      #expect(session.lines("EXECUTE p (\(given.map(String.init).joined(separator: ", ")))") == ["sum", "\(sum)"])
+    }
+  }
+
   /// Whatever changes between two executions, they answer as a statement with constants does.
   @Test(arguments: 0..<2)
   func answersAreThoseOfTheValues(seed: UInt64) {
