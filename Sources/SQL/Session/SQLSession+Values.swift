@@ -57,10 +57,12 @@ struct Replanning {
       root.visit { node in
         guard case .scan(let scan) = node.kind else { return }
         tables += 1
-        // The values only choose the partition, whose plan is its own already.
-        if !choosing.isEmpty, scan.scan.isMember, case let open = scan.conditions.filter(\.hasOpenValue), !open.isEmpty,
-          open.allSatisfy({ $0.equated != nil && choosing.has($0) })
+        // A partition that a value chooses has its own plan already, and a plan for values would differ every time. So other
+        // values count only by what the whole statement is expected to cost.
+        if !choosing.isEmpty, scan.scan.isMember, case let open = scan.conditions.filter(\.hasOpenValue),
+          case let keys = open.count(where: { $0.equated != nil && choosing.has($0) }), keys > 0
         {
+          if open.count > keys { read += node.cost }
           return
         }
         guard scan.path.lower == nil, scan.path.upper == nil else {

@@ -70,6 +70,12 @@ import Testing
       PREPARE p (int) AS SELECT sum(made) FROM r WHERE tenant = $1
       """)
     #expect(session.lines("EXPLAIN EXECUTE p (1)").contains { $0.contains("tenant = $1") })
+    _ = session.lines(
+      """
+      CREATE INDEX ON r (made);
+      PREPARE q (int, int) AS SELECT id FROM r WHERE tenant = $1 AND id <> $2 ORDER BY made LIMIT 5
+      """)
+    #expect(session.lines("EXPLAIN EXECUTE q (1, 1)").contains { $0.contains("tenant = $1") })
   }
 
   @Test(arguments: ["(SELECT tenant FROM t WHERE id = #)", "tenant_of(#)"])
