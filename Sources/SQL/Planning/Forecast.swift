@@ -62,6 +62,38 @@ final class Forecast: EvaluationHost {
   func checkInterrupt() throws(SQLError) {}
 }
 
+/// A call that is the same for all rows of a sample. The statement computes it once, and only if a row gets to it (`SteadyValue`):
+/// so must its estimate.
+final class ForecastValue: @unchecked Sendable {
+  // Unchecked: it belongs to one planner, which one thread runs.
+  private let expression: CompiledExpression
+  private let arena = Arena(initialBytes: 64)
+  private var result: Result<Value, SQLError>?
+
+  private init(_ expression: CompiledExpression) { self.expression = expression }
+
+  /// The expression with its largest such calls kept.
+  static func keeping(in part: TypedExpression) -> TypedExpression {
+    guard SteadyValue.isKept(part), let compiled = try? CompiledExpression(part) else {
+      return part.mapChildren(keeping)
+    }
+    let kept = ForecastValue(compiled)
+    let function = ScalarFunction("steady", [], returns: part.type.id, .stable, strict: false) {
+      (_, context) throws(SQLError) in try kept.value(&context)
+    }
+    return TypedExpression(.call(function, []), part.type, at: part.position)
+  }
+
+  private func value(_ context: inout EvaluationContext) throws(SQLError) -> Value {
+    if let result { return try result.get() }
+    let none = ValueBuffer(1)
+    defer { withExtendedLifetime(none) {} }
+    let computed = Result { () throws(SQLError) in try expression.value(none.frame, &context).copied(into: arena) }
+    result = computed
+    return try computed.get()
+  }
+}
+
 extension Planner {
   /// A condition for estimates alone: with constants for what is known of the executions that the plan is for.
   func foreseen(_ condition: TypedExpression) -> TypedExpression {

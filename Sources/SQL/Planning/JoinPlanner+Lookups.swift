@@ -11,9 +11,11 @@ extension JoinPlanner {
       return reversed(relation, waiting)
     }
     let key = LookupKey(relation: relation, conditions: usable(relation, others))
-    if let known = lookups[key] { return known }
-    let found = makeLookup(relation, from: others, needed: cluster.needed(behind: others | bit(relation)))
+    let found =
+      lookups[key] ?? makeLookup(relation, from: others, needed: cluster.needed(behind: others | bit(relation)))
     lookups[key] = .some(found)
+    // Each lookup may read the table. For more rows than would be tried with all of it, a band join reads it once.
+    if found?.triesInterval == true, !leaf.isLateral, order.rows(others) > Planner.mostRowsTried { return nil }
     return found
   }
 
@@ -105,7 +107,12 @@ extension JoinPlanner {
   func makeReversed(_ relation: Int, _ waiting: Int, needed: SlotSet) -> PlanNode? {
     let (own, leaf) = (cluster.leaves[relation], cluster.leaves[waiting])
     guard order.relations[waiting].requires == bit(relation), distinctKeys(leaf, own.slots) != nil else { return nil }
-    return planner.withFewSeeks { planner.lookup(own.plan, needed: needed, filters: own.filters + leaf.on) }
+    let filters = own.filters + leaf.on
+    return planner.withFewSeeks {
+      planner.lookup(own.plan, needed: needed, filters: filters)
+        ?? (own.isLateral
+          ? nil : planner.lookup(derived: own.plan, whole: bases[relation].cost, needed: needed, filters: filters))
+    }
   }
 
   /// What a semi join compares of its right side, if it does nothing but compare: different keys find different rows.

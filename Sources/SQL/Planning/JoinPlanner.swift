@@ -86,13 +86,14 @@ final class JoinPlanner {
   /// What a condition leaves of the rows that the relations' own conditions let through.
   private func selectivity(ofCondition index: Int) -> Double {
     let condition = cluster.conditions[index]
-    if let (comparison, a, b) = condition.expression.anyComparison {
-      if comparison == .equal {
-        let counts = [a, b].compactMap(planner.distinctValues)
-        if counts.count == 2 { return 1 / max(counts[0], counts[1], 1) }
-        // Few values of one expression do not make those of another few.
-        if !a.withoutRelabel.isColumn { return min(planner.selectivity(condition.expression), 0.005) }
-      }
+    if let (comparison, a, b) = condition.expression.anyComparison, comparison == .equal {
+      let counts = [a, b].compactMap(planner.distinctValues)
+      if counts.count == 2 { return 1 / max(counts[0], counts[1], 1) }
+      // Few values of one expression do not make those of another few.
+      if !a.withoutRelabel.isColumn { return min(planner.selectivity(condition.expression), 0.005) }
+    }
+    let comparesRows = if case .rowCompare = condition.expression.node { true } else { false }
+    if comparesRows || condition.expression.anyComparison != nil {
       // The two ends of an interval say more together than each alone. Among thousands, those nearby are looked at.
       let nearby = cluster.conditions[..<index].suffix(planner.mustStop(after: 256) ? 0 : 64)
       let before = nearby.filter { $0.relations == condition.relations }.map(\.expression)
@@ -409,7 +410,8 @@ final class JoinPlanner {
   /// What a lookup costs for one row of `others`. A film that is reached by its words is likely to have many, and then more parts
   /// than the average, too. Samples are too small to tell how many: twice as many are assumed.
   private func cost(of one: PlanNode, _ relation: Int, from others: RelationSet) -> Double {
-    isManyToMany(relation, others) ? one.cost + max(0, one.cost - Planner.Cost.seek) : one.cost
+    if one.triesInterval { return one.cost * Planner.openIntervalShare }
+    return isManyToMany(relation, others) ? one.cost + max(0, one.cost - Planner.Cost.seek) : one.cost
   }
 
   /// Whether a relation and one of `others` refer to the same thing, each with any number of rows.

@@ -64,7 +64,10 @@ extension Planner {
     let (below, above) = (filters.filter(mayRepeat), filters.filter { !mayRepeat($0) })
     let places = (scan.guards.allSatisfy(mayRepeat) ? 0 : scan.guards.count)..<scan.guards.count + below.count
     let several = byArms(scan, needed.union(slots(above)), below, among: places, toBeat: toBeat, isNested: false)
-    return several.map { filtered($0, above) } ?? one
+    // The table may have the first rows before an index has been tried.
+    let endsEarly = limit != nil && mayHope && Planner.shared(one.order, wanted) >= min(wanted.count, 1)
+    guard let several, !(endsEarly && several.triesInterval) else { return one }
+    return filtered(several, above)
   }
 
   /// Whether a condition may be computed again for the same row. A subquery that reads nothing around it runs once anyway.
@@ -146,7 +149,8 @@ extension Planner {
         wider[place] = TypedExpression.conjunction(safe)
       }
       rows += node.rows
-      cost += node.cost + (isByKeys ? node.rows * Cost.hashBuild : 0)
+      cost +=
+        node.cost * (node.triesInterval ? Self.openIntervalShare : 1) + (isByKeys ? node.rows * Cost.hashBuild : 0)
       guard cost < toBeat, !mustStop(after: 1024) else { return nil }
       // What says nothing of the row may be there to keep the bounds from failing.
       let guards = TypedExpression.conjunction(own.filter { slots($0).isDisjoint(with: scan.slots) })

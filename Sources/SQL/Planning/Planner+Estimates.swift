@@ -108,9 +108,19 @@ extension Planner {
 
   /// A condition that bounds a column.
   private func end(_ condition: TypedExpression) -> (subject: TypedExpression, isLower: Bool)? {
+    if case .rowCompare(let comparison, let left, let right) = condition.node {
+      guard comparison != .equal, comparison != .notEqual, let a = left.first, let b = right.first else { return nil }
+      return end(a, b, isLower: comparison == .greater || comparison == .greaterOrEqual)
+    }
     guard let (comparison, left, right) = condition.anyComparison, let isLower = comparison.isLowerBound else {
       return nil
     }
+    return end(left, right, isLower: isLower)
+  }
+
+  private func end(_ left: TypedExpression, _ right: TypedExpression, isLower: Bool)
+    -> (subject: TypedExpression, isLower: Bool)?
+  {
     if left.withoutRelabel.columnSlot != nil { return (left, isLower) }
     if right.withoutRelabel.columnSlot != nil { return (right, !isLower) }
     return nil

@@ -105,7 +105,7 @@ extension Planner {
   }
 
   /// So few rows are as quickly tried as searched.
-  private static let mostRowsTried = 24.0
+  static let mostRowsTried = 24.0
 
   func product(
     _ kind: JoinKind, _ outer: PlanNode, _ inner: PlanNode, _ condition: TypedExpression?, saved: [FrameSlot],

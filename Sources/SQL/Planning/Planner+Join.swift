@@ -36,6 +36,11 @@ extension Planner {
     if limit != nil, tablesOfLocks.isEmpty, let key = wanted.first?.expression.withoutRelabel.columnSlot {
       for index in leaves.indices { letLead(&leaves[index], &conditions, by: key) }
     }
+    if isQuery, tablesOfLocks.isEmpty {
+      for index in leaves.indices where leaves[index].kind == .semi && isTangled(leaves[index], among: leaves) {
+        makeInner(&leaves[index], &conditions, leastKeys: 1)
+      }
+    }
     let valuesLeft = useKnownValues(&leaves, &conditions)
     intersectSubqueries(&leaves, conditions)
     for condition in conditions {
@@ -184,12 +189,32 @@ extension Planner {
   /// `id IN (SELECT post FROM label WHERE tag = 5) ORDER BY id`: where no row can have two partners that is an inner join, which
   /// the subquery's table may give the order of.
   private func letLead(_ leaf: inout JoinLeaf, _ conditions: inout [TypedExpression], by key: FrameSlot) {
-    guard leaf.kind == .semi, !leaf.isLateral, case .filter(.scan(let scan), let condition) = leaf.plan,
-      !fixedColumns(of: leaf.slots, by: leaf.on, { $0.withoutRelabel.columnSlot == key }).isEmpty,
-      case let all = parts(of: condition) + leaf.on, !all.contains(where: { $0.callsVolatile || $0.isSubquery })
+    guard leaf.kind == .semi, case .filter = leaf.plan,
+      !fixedColumns(of: leaf.slots, by: leaf.on, { $0.withoutRelabel.columnSlot == key }).isEmpty
+    else { return }
+    makeInner(&leaf, &conditions, leastKeys: 2)
+  }
+
+  /// Whether a semi join could not begin with its right side, as an inner one can: it asks more than equalities, or asks them of
+  /// several relations.
+  private func isTangled(_ leaf: JoinLeaf, among leaves: [JoinLeaf]) -> Bool {
+    let shared = leaf.on.filter { !slots($0).isSubset(of: leaf.slots) }
+    // An inner join may ask these of rows that have no partner.
+    guard !shared.contains(where: { $0.mayNeedGuard || slots($0).isDisjoint(with: leaf.slots) }) else { return false }
+    let (read, tested) = (slots(shared), slots(shared.filter { !$0.isJoinEquality }))
+    let others = leaves.filter { $0.slots != leaf.slots && !$0.slots.isDisjoint(with: read) }
+    return others.allSatisfy { $0.kind == .inner }
+      && (others.count > 1 || others.contains { !$0.slots.isDisjoint(with: tested) })
+  }
+
+  /// Of a semi join with a table, if equalities give a unique key of it.
+  private func makeInner(_ leaf: inout JoinLeaf, _ conditions: inout [TypedExpression], leastKeys: Int) {
+    var (rows, all) = (leaf.plan, leaf.on)
+    if case .filter(let input, let condition) = rows { (rows, all) = (input, parts(of: condition) + leaf.on) }
+    guard !leaf.isLateral, case .scan(let scan) = rows, !all.contains(where: { $0.callsVolatile || $0.isSubquery })
     else { return }
     let known = fixedColumns(of: leaf.slots, by: all) { _ in true }
-    guard known.count > 1, areUnique(known.map { .column($0, binder.slotTypes[$0]) }, in: .scan(scan)) else { return }
+    guard known.count >= leastKeys, areUnique(known.map { .column($0, binder.slotTypes[$0]) }, in: rows) else { return }
     leaf = JoinLeaf(plan: .scan(scan), slots: leaf.slots)
     conditions += all
   }

@@ -35,21 +35,6 @@ extension Planner {
     }
   }
 
-  /// In the place of reading a whole table: `made > (SELECT last FROM sync)` is taken for a third of the rows, and mostly leaves
-  /// a few. So its index is tried first, and given up where it has many. Nil without such an interval.
-  func pathByOpenInterval(_ request: ScanRequest, among paths: [Candidate]) -> AccessPath? {
-    guard mayCombineIndexes, isComputedOnce, rows(request.scan.table) >= 5 * Cost.leastRows else { return nil }
-    // A plan for values does better with parameters, and what is asked for row after row can turn to hashing.
-    let open = paths.filter { way in
-      way.path.listing == nil && (way.path.lower != nil || way.path.upper != nil)
-        && way.path.conditions.contains { foreseen($0).isUnforeseeable }
-    }
-    guard let index = open.min(by: { $0.cost < $1.cost })?.path.index,
-      slots(request.conditions).isSubset(of: request.scan.slots), let list = keyList(index, request, mayBeMost: true)
-    else { return nil }
-    return listPath([list], of: [], request).path
-  }
-
   /// The shortest list, and each further one that makes it cheaper.
   private func combination(of lists: [IndexList], items: [IndexList], _ request: ScanRequest) -> Candidate? {
     var chosen: [IndexList] = []
@@ -69,7 +54,7 @@ extension Planner {
   }
 
   /// What an ordinary index has for the conditions; nil if that might be too much to sort.
-  private func keyList(_ index: IndexDescriptor, _ request: ScanRequest, mayBeMost: Bool = false) -> IndexList? {
+  func keyList(_ index: IndexDescriptor, _ request: ScanRequest, mayBeMost: Bool = false) -> IndexList? {
     let (scan, conditions) = (request.scan, request.conditions)
     guard index.exclusion.isEmpty, let predicate = impliedParts(of: index, scan, conditions) else { return nil }
     var path = AccessPath(index: index, keyColumns: index.keys.map(\.keyColumn))
@@ -96,7 +81,9 @@ extension Planner {
   }
 
   /// - Parameter items: all lists of items that there are for the conditions.
-  private func listPath(_ lists: [IndexList], of items: [IndexList], _ request: ScanRequest) -> Candidate {
+  func listPath(
+    _ lists: [IndexList], of items: [IndexList], _ request: ScanRequest, mostGathered: Double = .infinity
+  ) -> Candidate {
     let scan = request.scan
     let within = lists.contains(where: \.isOrdered) ? keyInterval(request) : nil
     let proven = lists.filter(\.isExact).flatMap(\.conditions)
@@ -106,7 +93,8 @@ extension Planner {
     let part = within.map { fraction($0.conditions, of: scan) } ?? 1
     let reading = Cost.seek + rows(scan.table) * part * (1 + (lists.map(\.testCost).max() ?? 0))
     let most = lists.contains(where: \.mayBeMost) ? reading / Cost.fetch : reading
-    path.listing = Listing(lists, within: within, mostGathered: Int(min(most, 1e15)), sparesFetch: sparesFetch)
+    path.listing = Listing(
+      lists, within: within, mostGathered: Int(min(most, mostGathered, 1e15)), sparesFetch: sparesFetch)
     path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.
     let left = lists.indices.map { last in

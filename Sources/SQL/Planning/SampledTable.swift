@@ -135,20 +135,14 @@ final class SampledTable {
     if let rows = byColumn(predicate) ?? byWords(predicate) {
       trials.append(Trial(predicate: predicate, holds: rows))
     } else {
-      guard let test = try? CompiledExpression(computedAhead(predicate), asCondition: true) else { return nil }
+      guard let test = try? CompiledExpression(ForecastValue.keeping(in: predicate), asCondition: true) else {
+        return nil
+      }
       let decoder = RowDecoder(table.layout, columns: predicate.columnsUsed.map { $0 - base }.sorted())
       trials.append(Trial(predicate: predicate, program: (test, decoder), tried: failing(predicate)))
     }
     trialPlaces.add(trials.count - 1, for: print)
     return trials.count - 1
-  }
-
-  /// With constants for the calls that are the same for all rows: the statement computes those once, and so must its estimate.
-  private func computedAhead(_ part: TypedExpression) -> TypedExpression {
-    guard SteadyValue.isKept(part), let value = forecast.value(part) else {
-      return part.mapChildren(computedAhead)
-    }
-    return .constant(value, part.type)
   }
 
   private func run(_ trial: inout Trial, on rows: SampleRows) {
@@ -185,7 +179,7 @@ final class SampledTable {
       let place = operands.firstIndex(where: { $0.type.id == .tsvector }), !operands[1 - place].contains(\.isColumn)
     else { return nil }
     let subject = operands[place]
-    (operands[place], operands[1 - place]) = (.column(0, subject.type), computedAhead(operands[1 - place]))
+    (operands[place], operands[1 - place]) = (.column(0, subject.type), ForecastValue.keeping(in: operands[1 - place]))
     guard let test = try? CompiledExpression(TypedExpression(.call(function, operands), .bool), asCondition: true)
     else { return nil }
     let call = subject.shifted(by: -base)

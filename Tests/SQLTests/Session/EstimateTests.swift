@@ -41,6 +41,7 @@ import Testing
     for condition in [
       "region = current_setting('app.region')::int", "region <> mine()", "region = (SELECT mine())",
       "id <> pg_backend_pid()", "made > ago(20)", "made > (SELECT now() - interval '20 days')",
+      "CASE WHEN day < 4 THEN made < ago(1) WHEN id < 0 THEN made > ago(1 / (pg_backend_pid() * 0)) END",
       "rare = (SELECT n FROM one)", "region = (SELECT n FROM one)", "day = (SELECT n FROM one)",
     ] {
       for table in ["t", "p"] { try expectNear("SELECT FROM \(table) WHERE \(condition)") }

@@ -30,6 +30,79 @@ import Testing
     #expect(long.entries < 600 && long.fetched == 0)
   }
 
+  private func plan(_ query: String) -> String { session.lines("EXPLAIN ANALYZE \(query)").joined(separator: "\n") }
+
+  @Test(arguments: [
+    "SELECT name FROM t, sync WHERE made > last", "SELECT name FROM sync LEFT JOIN t ON made > last",
+    "SELECT (SELECT max(name) FROM t WHERE made > last) FROM sync", "DELETE FROM t USING sync WHERE made > last",
+    "SELECT * FROM sync, LATERAL (SELECT name FROM t WHERE made > last ORDER BY name LIMIT 3) x",
+    "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1",
+    "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR made < (SELECT min(last) - 5985 FROM sync)",
+    "SELECT (SELECT id FROM t WHERE made > last AND name = 'none' LIMIT 1) FROM sync",
+  ])
+  func theBoundMayComeFromAnywhere(_ query: String) {
+    _ = session.lines("UPDATE sync SET last = 5989; ANALYZE sync")
+    let text = plan(query)
+    #expect(text.contains("entries=10 fetched=10") && !text.contains("Seq Scan on t"), "\(text)")
+  }
+
+  @Test func smallPartitionsAreLookedUpToo() {
+    _ = session.lines(
+      """
+      CREATE TABLE p (LIKE t INCLUDING INDEXES) PARTITION BY RANGE (id); CREATE TABLE few PARTITION OF p DEFAULT;
+      CREATE TABLE many PARTITION OF p FOR VALUES FROM (0) TO (5990); INSERT INTO p SELECT * FROM t;
+      UPDATE sync SET last = 5989; ANALYZE
+      """)
+    let text = plan("SELECT name FROM p, sync WHERE made > last")
+    #expect(!text.contains("Seq Scan on many"), "\(text)")
+  }
+
+  @Test func aSearchForAnyRowTakesTheIndexAsItIs() {
+    let text = plan("SELECT (SELECT id FROM t WHERE made > last AND name <> 'n1' LIMIT 1) FROM sync")
+    #expect(text.contains("t_made_idx") && !text.contains("Lists"), "\(text)")
+  }
+
+  /// Each try may end with reading the table.
+  @Test(arguments: [
+    "SELECT count(b.name) FROM t a JOIN t b ON b.made > a.made WHERE a.id <= 100",
+    "SELECT (SELECT max(b.id) FROM t b WHERE b.made > a.made AND b.name = a.name) FROM t a WHERE a.id < 5",
+    "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1 LIMIT 1",
+  ])
+  func whatHasABetterWayKeepsIt(_ query: String) { #expect(!plan(query).contains("Lists"), "\(plan(query))") }
+
+  @Test func rowsAreEndsOfIntervalsToo() {
+    let text = plan("SELECT b.name FROM t a JOIN t b ON (b.made, b.id) > (a.made, a.id) AND b.made < a.made + 2")
+    #expect(text.contains("t_made_idx") && !text.contains("Join Filter"), "\(text)")
+  }
+
+  @Test(arguments: ["READ COMMITTED", "SERIALIZABLE"])
+  func answersForOuterRowsAreThoseOfTheTable(_ level: String) {
+    let statements = [
+      "SELECT last, count(name), sum(id) FROM sync LEFT JOIN t ON # > last GROUP BY 1 ORDER BY 1",
+      "SELECT last, (SELECT sum(id) || max(name) FROM t WHERE # <= last) FROM sync ORDER BY 1",
+      "SELECT last FROM sync WHERE NOT EXISTS (SELECT FROM t WHERE # > last AND name = 'n3') ORDER BY 1",
+      "SELECT last, EXISTS (SELECT FROM t WHERE # >= last AND name || id = 'n75200') FROM sync ORDER BY 1",
+      "SELECT last, x.* FROM sync, LATERAL (SELECT * FROM t WHERE # > last ORDER BY name, id LIMIT 2) x ORDER BY 1, 2",
+      "SELECT count(name), sum(id) FROM sync, t WHERE # > last OR id = last",
+      "SELECT sum(id), min(name) FROM t WHERE id = 7 OR # > (SELECT max(last) FROM sync) OR # < (SELECT min(last) FROM sync)",
+      "UPDATE t SET made = made + 3 FROM sync WHERE # > last; SELECT sum(made) FROM t",
+      "UPDATE t SET id = id + 10000 FROM sync WHERE # > last; SELECT sum(id) FROM t",
+      "UPDATE t a SET made = (SELECT max(id) FROM t WHERE # > a.id) WHERE id > 5990; SELECT sum(made) FROM t",
+      "INSERT INTO t SELECT 10000 * (n + 1) + id, made, name FROM (SELECT last, row_number() OVER (ORDER BY last) n FROM sync) s, t"
+        + " WHERE # > last; SELECT count(*), sum(id) FROM t",
+      "DELETE FROM t USING sync WHERE # < last; SELECT sum(id) FROM t",
+    ]
+    for lasts in ["NULL, 5990", "5700, 30, 5990", "5980, 5990, 9000", "-1, 12"] {
+      _ = session.lines("DELETE FROM sync; INSERT INTO sync SELECT unnest(ARRAY[\(lasts)]); ANALYZE sync")
+      for statement in statements {
+        let answers = ["made", "made + 0"].map { column in
+          session.lines("BEGIN ISOLATION LEVEL \(level); \(statement.replacing("#", with: column)); ROLLBACK")
+        }
+        #expect(answers[0] == answers[1] && !answers[0].contains { $0.hasPrefix("ERROR") }, "\(statement): \(lasts)")
+      }
+    }
+  }
+
   @Test func beyondItsMemoryTheTableIsRead() throws {
     _ = session.lines("INSERT INTO t SELECT i, i FROM generate_series(6001, 40000) i; ANALYZE t")
     #expect(try counts(last: 39000) == (1000, 1000))
