@@ -13,6 +13,18 @@ extension TypedExpression {
       }
     }
   }
+
+  /// Whether no other volatile function than `random()` is called: nobody misses a call of that one whose value is not used.
+  var isVolatileOnlyByChance: Bool {
+    !contains {
+      switch $0.node {
+      case .call(let function, _), .cast(_, .function(let function)):
+        function.volatility == .volatile && (function.routine != 0 || function.name != "random")
+      case .subplan(_, _, let isVolatile): isVolatile
+      default: false
+      }
+    }
+  }
 }
 
 extension BoundQuery {

@@ -13,9 +13,12 @@ final class Listing: Sendable {
   let mostGathered: Int
   /// Whether nothing but its key is needed of a row that the lists have proven.
   let sparesFetch: Bool
+  /// Whether its list is an open interval (Planner+OpenIntervals.swift), in whose place the same rows are read for any outer row.
+  let triesInterval: Bool
 
-  init(_ lists: [IndexList], within: AccessPath?, mostGathered: Int, sparesFetch: Bool) {
+  init(_ lists: [IndexList], within: AccessPath?, mostGathered: Int, sparesFetch: Bool, triesInterval: Bool) {
     (self.lists, self.within, self.mostGathered, self.sparesFetch) = (lists, within, mostGathered, sparesFetch)
+    self.triesInterval = triesInterval
   }
 
   /// Whether rows come as their entries are found, and not in the table's order.

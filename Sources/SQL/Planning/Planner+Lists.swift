@@ -85,7 +85,8 @@ extension Planner {
     _ lists: [IndexList], of items: [IndexList], _ request: ScanRequest, mostGathered: Double = .infinity
   ) -> Candidate {
     let scan = request.scan
-    let within = lists.contains(where: \.isOrdered) ? keyInterval(request) : nil
+    let isOpen = lists[0].mayBeMost && lists[0].item == nil
+    let within = isOpen || lists.contains(where: \.isOrdered) ? keyInterval(request) : nil
     let proven = lists.filter(\.isExact).flatMap(\.conditions)
     let tested = request.conditions.filter { !proven.has($0) }
     let sparesFetch = scan.isInKey(places(request.needed.union(slots(tested)), scan))
@@ -94,7 +95,8 @@ extension Planner {
     let reading = Cost.seek + rows(scan.table) * part * (1 + (lists.map(\.testCost).max() ?? 0))
     let most = lists.contains(where: \.mayBeMost) ? reading / Cost.fetch : reading
     path.listing = Listing(
-      lists, within: within, mostGathered: Int(min(most, mostGathered, 1e15)), sparesFetch: sparesFetch)
+      lists, within: within, mostGathered: Int(min(most, mostGathered, 1e15)), sparesFetch: sparesFetch,
+      triesInterval: isOpen && slots(within?.conditions ?? []).isSubset(of: scan.slots))
     path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.
     let left = lists.indices.map { last in

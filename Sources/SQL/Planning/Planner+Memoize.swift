@@ -94,7 +94,7 @@ extension Planner {
     // Partitions would each take the memory that is meant for one table.
     guard filters.count > 1, !scan.isMember, plain.cost > Cost.leastRows / 2, case .scan(let plan) = plain.kind,
       case let own = scan.slots,
-      !slots(filters).isSubset(of: own), plan.path.triesInterval || slots(plan.path.conditions).isSubset(of: own)
+      !slots(filters).isSubset(of: own), plain.triesInterval || slots(plan.path.conditions).isSubset(of: own)
     else { return nil }
     var (below, above) = ([TypedExpression](), [TypedExpression]())
     for filter in ordered(filters) {

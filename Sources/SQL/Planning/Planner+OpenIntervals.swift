@@ -11,25 +11,31 @@ extension Planner {
   /// more might read it all again.
   static let openIntervalShare = 0.4
 
-  /// The index of such an interval, where the table would be read whole.
+  /// The index of such an interval, where the first of `paths` would read all of the table, or a long stretch of it.
   func indexOfOpenInterval(_ request: ScanRequest, among paths: [Candidate]) -> IndexDescriptor? {
     // Of a view that is looked up, joins would not know that it may be read whole each time.
-    guard paths.count > 1, mayCombineIndexes, lookupDepth == 0 else { return nil }
-    let (own, total) = (request.scan.slots, rows(request.scan.table))
+    guard paths.count > 1, mayCombineIndexes, lookupDepth == 0, case let (table, _, cost, _) = paths[0],
+      table.index == nil, table.listing == nil, !table.isPoint, table.overlapped == nil,
+      table.equal.allSatisfy(\.isSingle)
+    else { return nil }
+    let own = request.scan.slots
     func readsOuterRow(_ condition: TypedExpression) -> Bool { !slots(condition).isSubset(of: own) }
     // A plan for values does better with parameters. Partitions are looked up only if all can be, however small.
-    let open = paths.filter { way in
+    func isOpen(_ condition: TypedExpression) -> Bool {
+      guard !condition.isJoinEquality else { return false }
+      if readsOuterRow(condition) { return cost >= Cost.leastRows || request.scan.isMember && !table.hasBounds }
+      return cost >= 5 * Cost.leastRows && foreseen(condition).isUnforeseeable
+    }
+    let open = paths.dropFirst().filter { way in
       way.path.listing == nil && (way.path.lower != nil || way.path.upper != nil)
-        && way.path.conditions.contains { condition in
-          readsOuterRow(condition)
-            ? total >= Cost.leastRows || request.scan.isMember
-            : total >= 5 * Cost.leastRows && foreseen(condition).isUnforeseeable
-        }
+        && way.path.conditions.contains(where: isOpen)
+        // What is asked for by another equality, row after row, turns to hashing.
+        && request.conditions.allSatisfy { !$0.isJoinEquality || !readsOuterRow($0) || way.path.conditions.has($0) }
     }
-    // What is asked for by an equality, row after row, turns to hashing.
-    guard !open.isEmpty, !request.conditions.contains(where: { $0.isJoinEquality && readsOuterRow($0) }) else {
-      return nil
-    }
+    // An open interval of the table's own order is as likely to be short, and costs no more than its rows.
+    guard !open.isEmpty,
+      !table.conditions.contains(where: { !$0.isJoinEquality && (isOpen($0) || $0.hasOpenValue) })
+    else { return nil }
     return open.min { $0.cost < $1.cost }?.path.index
   }
 
@@ -41,16 +47,11 @@ extension Planner {
   }
 }
 
-extension AccessPath {
-  /// See the head of the file.
-  var triesInterval: Bool { listing?.mayBeMost == true && listing?.lists[0].item == nil }
-}
-
 extension PlanNode {
-  /// Whether it is a table, or made of several, of which any may be read whole after its index was tried.
+  /// Whether it is made of tables of which any has `Listing.triesInterval`.
   var triesInterval: Bool {
     switch kind {
-    case .scan(let plan): plan.path.triesInterval
+    case .scan(let plan): plan.path.listing?.triesInterval == true
     case .project(let input, _), .filter(let input, _), .gate(let input, _), .distinct(let input, _, _, _):
       input.triesInterval
     case .append, .members: kind.inputs.contains(where: \.triesInterval)

@@ -61,7 +61,7 @@ extension Planner {
     {
       paths[0].weight *= 3
     }
-    let openIndex = paths.first?.path.hasBounds == false ? indexOfOpenInterval(request, among: paths) : nil
+    let openIndex = indexOfOpenInterval(request, among: paths)
     var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double, lead: Double)?
     for place in paths.indices {
       // What is in all of the order one way is not better the other.
@@ -92,7 +92,7 @@ extension Planner {
         } else if let limit, resulting > limit, !isReadToEnd {
           weight = min(weight, startup + weight * max(limit, 1) / resulting)
           // The rows of an open interval may be few, or the table's last. Its index begins with them.
-          if openIndex != nil, place == 0 { weight += Self.doubtOfEvenRows(total) }
+          if openIndex != nil, place == 0 { weight += Self.doubtOfEvenRows(paths[0].cost) }
         }
         if !mayReadWhole, shared == 0, !paths[place].path.hasBounds, paths[place].path.index?.predicate == nil {
           weight += Cost.forbidden
@@ -107,7 +107,7 @@ extension Planner {
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
     let isReadToEnd = limit == nil || !mayHope || !wanted.isEmpty && Planner.shared(best!.order, wanted) == 0
     let part = isReadToEnd ? .infinity : max(limit ?? 1, 1) / resulting
-    if chosen.path.index == nil, !chosen.path.hasBounds, isReadToEnd || wanted.isEmpty && part * total > Cost.seek,
+    if best!.place == 0, isReadToEnd || wanted.isEmpty && part * chosen.cost > 2 * Cost.seek,
       let openIndex, let path = path(trying: openIndex, request, expected: part * chosen.cost)
     {
       (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(conditions))

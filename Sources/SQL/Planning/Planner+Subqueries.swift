@@ -60,16 +60,23 @@ extension Planner {
     let inputSlots = input.slots
     var conditions: [TypedExpression] = []
     var rows = essence(of: subquery)
+    let isVolatile = subquery.query.columns.contains(where: \.expression.callsVolatile)
     switch subquery.kind {
-    case .exists: break
+    case .exists: if isVolatile { return nil }
     case .quantified(let comparisons, false, let negated):
       isAnti = isAnti != negated
       // Asked, its rows are kept for the statement; a join may have to read them each time.
       guard !isAnti || isComputedOnce else { return nil }
+      // A join may end before it has read all. Rows by chance are drawn once, and not again by a lock that has waited.
+      if isVolatile {
+        guard !isAnti, isComputedOnce, subquery.outer.isEmpty, isQuery, tablesOfLocks.isEmpty, rows.isRepeatable,
+          subquery.query.columns.allSatisfy(\.expression.isVolatileOnlyByChance)
+        else { return nil }
+      }
       let hasNoTable = rows.slots.isEmpty && subquery.outer.isEmpty
       for (index, function) in comparisons.enumerated() {
         var column = subquery.query.columns[index].expression
-        if hasNoTable {
+        if hasNoTable || column.callsVolatile {
           let slot = binder.newSlot(column.type)
           (rows, column) = (.project(rows, [(slot, column)]), .column(slot, column.type))
         }
@@ -81,9 +88,7 @@ extension Planner {
       }
     default: return nil
     }
-    guard !subquery.query.columns.contains(where: { $0.expression.callsVolatile }),
-      let (plan, pulled) = pullUp(rows)
-    else { return nil }
+    guard let (plan, pulled) = pullUp(rows) else { return nil }
     conditions += pulled
     let free = binder.freeSlots(of: BoundQuery(plan: plan, columns: []))
     guard free.isEmpty, !plan.slots.isEmpty else { return nil }

@@ -37,6 +37,7 @@ import Testing
     "SELECT (SELECT max(name) FROM t WHERE made > last) FROM sync", "DELETE FROM t USING sync WHERE made > last",
     "SELECT * FROM sync, LATERAL (SELECT name FROM t WHERE made > last ORDER BY name LIMIT 3) x",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1",
+    "SELECT name FROM t WHERE made > (SELECT last FROM sync) AND id > 0",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR made < (SELECT min(last) - 5985 FROM sync)",
     "SELECT (SELECT id FROM t WHERE made > last AND name = 'none' LIMIT 1) FROM sync",
   ])
@@ -57,6 +58,22 @@ import Testing
     #expect(!text.contains("Seq Scan on many"), "\(text)")
   }
 
+  @Test func aTenantsRowsAreReadInThePlaceOfTheTable() {
+    _ = session.lines(
+      """
+      CREATE TABLE s (shop int, id int, made int, name text, PRIMARY KEY (shop, id)); CREATE INDEX ON s (shop, made);
+      INSERT INTO s SELECT shop, t.* FROM t, generate_series(1, 2) shop; CREATE TABLE shop (shop int, last int);
+      INSERT INTO shop SELECT i, CASE i WHEN 1 THEN 5989 ELSE 0 END FROM generate_series(1, 30) i; ANALYZE
+      """)
+    for query in [
+      "SELECT shop, (SELECT count(name) FROM s WHERE shop = shop.shop AND made > last) FROM shop WHERE shop < 3 ORDER BY 1",
+      "SELECT shop, count(name) FROM shop JOIN s USING (shop) WHERE made > last AND shop = 1 GROUP BY 1",
+    ] {
+      #expect(plan(query).contains("fetched=10"), "\(plan(query))")
+      #expect(session.lines(query) == session.lines(query.replacing("made", with: "made + 0")))
+    }
+  }
+
   @Test func aSearchForAnyRowTakesTheIndexAsItIs() {
     let text = plan("SELECT (SELECT id FROM t WHERE made > last AND name <> 'n1' LIMIT 1) FROM sync")
     #expect(text.contains("t_made_idx") && !text.contains("Lists"), "\(text)")
@@ -67,6 +84,7 @@ import Testing
     "SELECT count(b.name) FROM t a JOIN t b ON b.made > a.made WHERE a.id <= 100",
     "SELECT (SELECT max(b.id) FROM t b WHERE b.made > a.made AND b.name = a.name) FROM t a WHERE a.id < 5",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1 LIMIT 1",
+    "SELECT name FROM t, sync WHERE made > last AND id < last",
   ])
   func whatHasABetterWayKeepsIt(_ query: String) { #expect(!plan(query).contains("Lists"), "\(plan(query))") }
 
@@ -84,6 +102,7 @@ import Testing
       "SELECT last, EXISTS (SELECT FROM t WHERE # >= last AND name || id = 'n75200') FROM sync ORDER BY 1",
       "SELECT last, x.* FROM sync, LATERAL (SELECT * FROM t WHERE # > last ORDER BY name, id LIMIT 2) x ORDER BY 1, 2",
       "SELECT count(name), sum(id) FROM sync, t WHERE # > last OR id = last",
+      "SELECT last, id FROM sync, t WHERE # > last AND id BETWEEN 700 AND 5500 ORDER BY last, id DESC",
       "SELECT sum(id), min(name) FROM t WHERE id = 7 OR # > (SELECT max(last) FROM sync) OR # < (SELECT min(last) FROM sync)",
       "UPDATE t SET made = made + 3 FROM sync WHERE # > last; SELECT sum(made) FROM t",
       "UPDATE t SET id = id + 10000 FROM sync WHERE # > last; SELECT sum(id) FROM t",

@@ -47,6 +47,23 @@ import Testing
     #expect(try #require(counts.max()) < 100 && !plan.contains("Seq Scan on task"), "\(plan)")
   }
 
+  @Test(arguments: ["task", "total", "task JOIN project p ON p.id = project"])
+  func valuesByChanceAreDrawnOnce(_ rows: String) {
+    let query =
+      "SELECT count(DISTINCT project) FROM \(rows) WHERE project IN (SELECT (random() * 499)::int + i FROM unnest('{1,501}'::int[]) i)"
+    #expect(!session.lines("EXPLAIN \(query)").contains { $0.contains("SubPlan") })
+    for _ in 0..<5 { #expect(session.lines(query) == ["count", "2"]) }
+  }
+
+  @Test func everyOtherVolatileCallIsMade() {
+    let lines = session.lines(
+      """
+      CREATE SEQUENCE drawn; SELECT FROM task WHERE id = 2 AND id IN (SELECT nextval('drawn') FROM generate_series(1, 9));
+      SELECT currval('drawn')
+      """)
+    #expect(lines.last == "9", "\(lines)")
+  }
+
   @Test func aRowWithSeveralPartnersComesOnce() {
     expectRightRows("task t", "EXISTS (SELECT FROM member m WHERE m.project = t.project AND made > since)")
     expectRightRows("total", "n IN (SELECT 11 + person FROM member)")
