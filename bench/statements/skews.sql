@@ -51,3 +51,24 @@ SELECT id FROM ticket WHERE tenant = (SELECT tenant FROM ticket WHERE id = 10) O
 -- 14 a page of the tenant that a join gives
 SELECT t.id FROM ticket t JOIN ticket own ON own.tenant = t.tenant WHERE own.id = 10 ORDER BY t.made DESC LIMIT 10;
 -- or: id = 10 => id = 2997
+
+-- 15 what has come since the time of a joined row
+SELECT count(t.mail) FROM ticket t JOIN ticket own ON t.made > own.made WHERE own.id = 100;
+-- or: id = 100 => id = 300000
+
+-- 16 the same for each of a few rows
+SELECT id, (SELECT count(mail) FROM ticket WHERE made > own.made) FROM ticket own WHERE id IN (10, 20, 30, 40, 50);
+-- or: (10, 20, 30, 40, 50) => (30000, 40000, 100000, 200000, 300000)
+
+-- 17 the same as an arm of an OR
+SELECT count(mail) FROM ticket WHERE banned_by = 1 OR made > (SELECT made FROM ticket WHERE id = 100);
+-- or: id = 100 => id = 300000
+
+-- 18 the groups that a subquery names
+SELECT * FROM (SELECT ticket, sum(words) FROM remark GROUP BY ticket) r WHERE ticket IN (VALUES (7), (8), (9));
+
+-- 19 an EXISTS that asks more than its key
+SELECT count(*) FROM remark r WHERE EXISTS (SELECT FROM ticket t WHERE t.id = r.ticket AND t.banned_by = 1 AND r.words > t.region);
+
+-- 20 rows by chance
+SELECT count(mail) > 0 FROM ticket WHERE id IN (SELECT 1 + (random() * 399999)::int FROM generate_series(1, 10));
