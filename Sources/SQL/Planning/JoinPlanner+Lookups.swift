@@ -14,9 +14,10 @@ extension JoinPlanner {
     let found =
       lookups[key] ?? makeLookup(relation, from: others, needed: cluster.needed(behind: others | bit(relation)))
     lookups[key] = .some(found)
-    // Each lookup may read the table. For more rows than would be tried with all of it, a band join reads it once.
-    if found?.triesInterval == true, !leaf.isLateral, order.rows(others) > Planner.mostRowsTried { return nil }
-    return found
+    guard found?.triesInterval == true, !leaf.isLateral else { return found }
+    // Each lookup may read the table, and test its filters again. Other joins do both once: beyond these rows, as a band join.
+    let isFiltered = !leaf.filters.isEmpty || bases[relation].rows < order.relations[relation].total
+    return order.rows(others) > Planner.mostRowsTried / (isFiltered ? 3 : 1) ? nil : found
   }
 
   /// The lookup as it is run. What it compares with depends on the whole of `others`: a class is represented by one column.

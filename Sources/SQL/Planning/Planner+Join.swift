@@ -203,6 +203,12 @@ extension Planner {
     guard !shared.contains(where: { $0.mayNeedGuard || slots($0).isDisjoint(with: leaf.slots) }) else { return false }
     let (read, tested) = (slots(shared), slots(shared.filter { !$0.isJoinEquality }))
     let others = leaves.filter { $0.slots != leaf.slots && !$0.slots.isDisjoint(with: read) }
+    // All of a table is not worth beginning with, unless it is much the smaller.
+    if shared.count == leaf.on.count, case .scan(let own) = leaf.plan,
+      others.allSatisfy({ $0.plan.scannedTable.map(rows(of:)) ?? .infinity < Cost.fetch * rows(of: own) })
+    {
+      return false
+    }
     return others.allSatisfy { $0.kind == .inner }
       && (others.count > 1 || others.contains { !$0.slots.isDisjoint(with: tested) })
   }

@@ -411,10 +411,11 @@ final class Planner {
       let child = plan(
         input, needed: needed.union(slots(function.expressions)).union(slots(above)), filters: below, wanted: order,
         limit: above.isEmpty && !order.isEmpty ? limit : nil)
+      let count = child.rows * rows(of: function, otherwise: 10)
       return filtered(
         PlanNode(
-          .projectSet(child, function), rows: child.rows * 10, startup: child.startup,
-          cost: child.cost + child.rows * 10, order: Array(order.prefix(Planner.shared(child.order, order)))), above)
+          .projectSet(child, function), rows: count, startup: child.startup,
+          cost: child.cost + count, order: Array(order.prefix(Planner.shared(child.order, order)))), above)
     case .join: return join(node, needed: needed, filters: filters, wanted: wanted, limit: limit)
     case .aggregate(let aggregate):
       return self.aggregate(aggregate, needed: needed, filters: filters, wanted: wanted, limit: limit)
@@ -514,6 +515,11 @@ final class Planner {
   }
 
   private func functionScan(_ function: FunctionScanNode) -> PlanNode {
+    let rows = rows(of: function, otherwise: 100)
+    return PlanNode(.function(function), rows: rows, cost: rows)
+  }
+
+  private func rows(of function: FunctionScanNode, otherwise guess: Double) -> Double {
     var rows = 1.0
     for item in function.items {
       guard case .set(let set, var arguments) = item.call else { continue }
@@ -528,10 +534,10 @@ final class Planner {
         if arguments.count > 2, case .int(let given)? = arguments[2].constantValue, given != 0 { step = Double(given) }
         rows = max(rows, ((Double(to) - Double(from)) / step).rounded(.down) + 1)
       } else {
-        rows = max(rows, set.name == "unnest" ? 10 : 100)
+        rows = max(rows, set.name == "unnest" ? 10 : guess)
       }
     }
-    return PlanNode(.function(function), rows: rows, cost: rows)
+    return rows
   }
 
   /// The length of an array, where that is known.

@@ -48,6 +48,8 @@ import Testing
     }
   }
 
+  @Test func seriesInSelectLists() throws { try expectNear("SELECT generate_series(1, 5000)") }
+
   @Test func expressionsOfIndexes() throws {
     try expectNear("SELECT FROM t WHERE lower(mail) = 'user77'")
     try expectNear("SELECT FROM t WHERE id % 5 = (SELECT n FROM one)")

@@ -47,6 +47,12 @@ import Testing
     #expect(text.contains("entries=10 fetched=10") && !text.contains("Seq Scan on t"), "\(text)")
   }
 
+  @Test func aSubqueryTriesEverLessOftenInVain() throws {
+    let text = plan("SELECT (SELECT max(name) FROM t WHERE made > i) FROM generate_series(1, 31) i")
+    let entries = try #require(text.firstMatch(of: #/entries=(\d+)/#).flatMap { Int($0.1) }, "\(text)")
+    #expect(entries < 3000)
+  }
+
   @Test func smallPartitionsAreLookedUpToo() {
     _ = session.lines(
       """
@@ -85,6 +91,7 @@ import Testing
     "SELECT (SELECT max(b.id) FROM t b WHERE b.made > a.made AND b.name = a.name) FROM t a WHERE a.id < 5",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1 LIMIT 1",
     "SELECT name FROM t, sync WHERE made > last AND id < last",
+    "SELECT count(name) FROM t, generate_series(5980, 5995) last WHERE made > last AND md5(name) < 'f'",
   ])
   func whatHasABetterWayKeepsIt(_ query: String) { #expect(!plan(query).contains("Lists"), "\(plan(query))") }
 
