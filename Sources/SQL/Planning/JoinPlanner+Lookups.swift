@@ -17,7 +17,19 @@ extension JoinPlanner {
     guard found?.triesInterval == true, !leaf.isLateral else { return found }
     // Each lookup may read the table, and test its filters again. Other joins do both once: beyond these rows, as a band join.
     let isFiltered = !leaf.filters.isEmpty || bases[relation].rows < order.relations[relation].total
-    return order.rows(others) > Planner.mostRowsTried / (isFiltered ? 3 : 1) ? nil : found
+    return mostRows(others) > Planner.mostRowsTried / (isFiltered ? 3 : 1) ? nil : found
+  }
+
+  /// How many rows relations may have together, whatever their conditions are estimated to leave.
+  private func mostRows(_ set: RelationSet) -> Double {
+    cluster.leaves.indices.reduce(1) { rows, index in
+      let leaf = cluster.leaves[index]
+      guard set & bit(index) != 0, leaf.kind != .semi, leaf.kind != .anti, !planner.hasOneRowAtMost(bases[index]) else {
+        return rows
+      }
+      if case .values(let listed, _) = bases[index].kind { return rows * Double(max(listed.count, 1)) }
+      return leaf.plan.scannedTable == nil ? .infinity : rows * max(order.relations[index].total, 1)
+    }
   }
 
   /// The lookup as it is run. What it compares with depends on the whole of `others`: a class is represented by one column.

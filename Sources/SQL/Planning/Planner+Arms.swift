@@ -63,11 +63,12 @@ extension Planner {
     // Each arm tests the other filters, but for those that must see a row once: `pg_try_advisory_lock(id)`.
     let (below, above) = (filters.filter(mayRepeat), filters.filter { !mayRepeat($0) })
     let places = (scan.guards.allSatisfy(mayRepeat) ? 0 : scan.guards.count)..<scan.guards.count + below.count
-    let several = byArms(scan, needed.union(slots(above)), below, among: places, toBeat: toBeat, isNested: false)
     // The table may have the first rows before an index has been tried.
     let endsEarly = limit != nil && mayHope && Planner.shared(one.order, wanted) >= min(wanted.count, 1)
-    guard let several, !(endsEarly && several.triesInterval) else { return one }
-    return filtered(several, above)
+    let several = byArms(
+      scan, needed.union(slots(above)), below, among: places, toBeat: toBeat, isNested: false,
+      openShare: endsEarly ? 1 : Self.openIntervalShare)
+    return several.map { filtered($0, above) } ?? one
   }
 
   /// Whether a condition may be computed again for the same row. A subquery that reads nothing around it runs once anyway.
@@ -80,9 +81,11 @@ extension Planner {
   }
 
   /// The cheapest way by one of the conditions at `places`, guards and then filters, if it costs less than `toBeat`.
+  ///
+  /// - Parameter openShare: the part of its cost that an arm counts with which tries an open interval.
   private func byArms(
     _ scan: TableScan, _ needed: SlotSet, _ filters: [TypedExpression], among places: Range<Int>, toBeat: Double,
-    isNested: Bool
+    isNested: Bool, openShare: Double
   ) -> PlanNode? {
     var best: PlanNode?
     var triesLeft = Self.mostConditionsTried
@@ -104,7 +107,8 @@ extension Planner {
       guard mayHelp else { continue }
       triesLeft -= 1
       let among = isGuard ? nil : place - scan.guards.count
-      best = scans(of: arms, at: among, scan, needed, rest, toBeat: toBeat, isNested: isNested) ?? best
+      best =
+        scans(of: arms, at: among, scan, needed, rest, toBeat: toBeat, isNested: isNested, openShare: openShare) ?? best
     }
     return best
   }
@@ -113,7 +117,7 @@ extension Planner {
   private func scans(
     of arms: [TypedExpression], at written: Int?, _ scan: TableScan, _ needed: SlotSet, _ rest: [TypedExpression],
     toBeat: Double,
-    isNested: Bool
+    isNested: Bool, openShare: Double
   ) -> PlanNode? {
     var (scan, needed) = (scan, needed)
     let isByKeys = arms.count > Self.mostArmsTested || arms.dropLast().contains { $0.contains(\.findsWords) }
@@ -138,7 +142,9 @@ extension Planner {
       }
       var node = self.scan(scan, needed: needed, filters: filters, wanted: [], limit: nil)
       let inner = first..<first + (isNested ? 0 : own.count)
-      if let several = byArms(scan, needed, filters, among: inner, toBeat: node.cost, isNested: true) {
+      if let several = byArms(
+        scan, needed, filters, among: inner, toBeat: node.cost, isNested: true, openShare: openShare)
+      {
         node = several
       } else if !node.hasBounds, !node.readsPartialIndex {
         return nil
@@ -150,7 +156,7 @@ extension Planner {
       }
       rows += node.rows
       cost +=
-        node.cost * (node.triesInterval ? Self.openIntervalShare : 1) + (isByKeys ? node.rows * Cost.hashBuild : 0)
+        node.cost * (node.triesInterval ? openShare : 1) + (isByKeys ? node.rows * Cost.hashBuild : 0)
       guard cost < toBeat, !mustStop(after: 1024) else { return nil }
       // What says nothing of the row may be there to keep the bounds from failing.
       let guards = TypedExpression.conjunction(own.filter { slots($0).isDisjoint(with: scan.slots) })
@@ -163,7 +169,10 @@ extension Planner {
       let below: [TypedExpression] = Array(rest[..<written]) + later.filter { !mayFail($0, over: scan) }
       let widened: [TypedExpression] = arms.indices.map { wider[$0] ?? arms[$0] }
       needed.formUnion(slots(above))
-      guard let found = scans(of: widened, at: written, scan, needed, below, toBeat: toBeat, isNested: isNested) else {
+      guard
+        let found = scans(
+          of: widened, at: written, scan, needed, below, toBeat: toBeat, isNested: isNested, openShare: openShare)
+      else {
         return nil
       }
       var tested = filtered(found, above)

@@ -29,6 +29,8 @@ extension Planner {
     let open = paths.dropFirst().filter { way in
       way.path.listing == nil && (way.path.lower != nil || way.path.upper != nil)
         && way.path.conditions.contains(where: isOpen)
+        // No row may have needed the bound of this outer row, and the errors of these cannot be passed over.
+        && !way.path.conditions.contains { readsOuterRow($0) && $0.runsStatements }
         // What is asked for by another equality, row after row, turns to hashing.
         && request.conditions.allSatisfy { !$0.isJoinEquality || !readsOuterRow($0) || way.path.conditions.has($0) }
     }
@@ -42,7 +44,7 @@ extension Planner {
   /// - Parameter expected: what the table is expected to cost, as far as it is read.
   func path(trying index: IndexDescriptor, _ request: ScanRequest, expected: Double) -> AccessPath? {
     // A search that ends with its first rows must not begin with a long list.
-    let most = expected / 4
+    let most = max(expected / 4, 64)
     return keyList(index, request, mayBeMost: true).map { listPath([$0], of: [], request, mostGathered: most).path }
   }
 }
@@ -58,4 +60,9 @@ extension PlanNode {
     default: false
     }
   }
+}
+
+extension TypedExpression {
+  /// Whether its failure may leave something half done.
+  var runsStatements: Bool { hasSubplan || callsUsersFunction }
 }

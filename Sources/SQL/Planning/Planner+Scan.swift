@@ -61,7 +61,6 @@ extension Planner {
     {
       paths[0].weight *= 3
     }
-    let openIndex = indexOfOpenInterval(request, among: paths)
     var best: (place: Int, reverse: Bool, order: [SortKey], weight: Double, lead: Double)?
     for place in paths.indices {
       // What is in all of the order one way is not better the other.
@@ -91,8 +90,6 @@ extension Planner {
           if shared < wanted.count { weight += taken * max(1, max(group, 2).logarithm) * Cost.compare }
         } else if let limit, resulting > limit, !isReadToEnd {
           weight = min(weight, startup + weight * max(limit, 1) / resulting)
-          // The rows of an open interval may be few, or the table's last. Its index begins with them.
-          if openIndex != nil, place == 0 { weight += Self.doubtOfEvenRows(paths[0].cost) }
         }
         if !mayReadWhole, shared == 0, !paths[place].path.hasBounds, paths[place].path.index?.predicate == nil {
           weight += Cost.forbidden
@@ -102,17 +99,19 @@ extension Planner {
       }
     }
     if let skipping = skipScan(request, wanted: wanted, toBeat: best!.weight) { return skipping }
+    let openIndex = best!.place == 0 ? indexOfOpenInterval(request, among: paths) : nil
     var chosen = paths.remove(at: best!.place)
     if limit != nil, !paths.isEmpty, mayPassLate(chosen) { hasHoped = true }
     let needed = chosen.path.nearest.map { needed.union(slots($0.distance)) } ?? needed
-    let isReadToEnd = limit == nil || !mayHope || !wanted.isEmpty && Planner.shared(best!.order, wanted) == 0
-    let part = isReadToEnd ? .infinity : max(limit ?? 1, 1) / resulting
-    if best!.place == 0, isReadToEnd || wanted.isEmpty && part * chosen.cost > 2 * Cost.seek,
-      let openIndex, let path = path(trying: openIndex, request, expected: part * chosen.cost)
+    let isSecond = !mayHope && limit != nil && isComputedOnce
+    let isReadToEnd = limit == nil || isSecond || !wanted.isEmpty && Planner.shared(best!.order, wanted) == 0
+    if let openIndex, isReadToEnd || wanted.isEmpty,
+      case let part = isReadToEnd ? .infinity : max(limit ?? 1, 1) / resulting,
+      let path = path(trying: openIndex, request, expected: part * chosen.cost)
     {
       (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(conditions))
       // A second plan is tried when the first has cost as much, and given up if it costs more.
-      if !mayHope, limit != nil { chosen.cost = Cost.leastRows }
+      if isSecond { chosen.cost = Cost.leastRows }
     }
     chosen.path.reverse = best!.reverse
     return PlanNode(
@@ -135,10 +134,8 @@ extension Planner {
   private func unevenness(of path: Candidate, among paths: [Candidate], _ total: Double) -> Double {
     guard paths.count > 1, var count = path.filter?.conjuncts.count else { return 0 }
     if path.path.listing != nil { count = count > path.path.conditions.count ? count : 0 }
-    return paths.contains { $0.filter?.conjuncts.count ?? 0 < count } ? Self.doubtOfEvenRows(total) : 0
+    return paths.contains { $0.filter?.conjuncts.count ?? 0 < count } ? min(total / 20, 2000) : 0
   }
-
-  private static func doubtOfEvenRows(_ total: Double) -> Double { min(total / 20, 2000) }
 
   /// Whether the path's rows lie between ends that are not known yet. If they are few, a search for the nearest of them by
   /// another index ends by reading the table.

@@ -38,6 +38,7 @@ import Testing
     "SELECT * FROM sync, LATERAL (SELECT name FROM t WHERE made > last ORDER BY name LIMIT 3) x",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) AND id > 0",
+    "SELECT name FROM t, (VALUES (5989), (7000)) v (last) WHERE made > last",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR made < (SELECT min(last) - 5985 FROM sync)",
     "SELECT (SELECT id FROM t WHERE made > last AND name = 'none' LIMIT 1) FROM sync",
   ])
@@ -73,16 +74,32 @@ import Testing
       """)
     for query in [
       "SELECT shop, (SELECT count(name) FROM s WHERE shop = shop.shop AND made > last) FROM shop WHERE shop < 3 ORDER BY 1",
-      "SELECT shop, count(name) FROM shop JOIN s USING (shop) WHERE made > last AND shop = 1 GROUP BY 1",
+      "SELECT count(name) FROM s WHERE shop = 1 AND made > (SELECT last FROM shop WHERE shop = 1)",
     ] {
       #expect(plan(query).contains("fetched=10"), "\(plan(query))")
       #expect(session.lines(query) == session.lines(query.replacing("made", with: "made + 0")))
     }
   }
 
-  @Test func aSearchForAnyRowTakesTheIndexAsItIs() {
+  @Test func aSearchForAnyRowTriesFewEntries() {
     let text = plan("SELECT (SELECT id FROM t WHERE made > last AND name <> 'n1' LIMIT 1) FROM sync")
-    #expect(text.contains("t_made_idx") && !text.contains("Lists"), "\(text)")
+    #expect(text.contains(#/entries=\d\d fetched=0/#), "\(text)")
+  }
+
+  @Test func aBoundFailsOnlyForARowThatNeedsIt() {
+    for bound in ["1 / last", "(SELECT 1 / s.last FROM sync s WHERE s.last = sync.last)"] {
+      func answer(_ name: String) -> [String] {
+        session.lines("SELECT (SELECT count(name) FROM t WHERE name || '' = '\(name)' AND made > \(bound)) FROM sync")
+      }
+      #expect(answer("none") == ["count", "0"] && answer("n1")[0].contains("22012"), "\(bound)")
+    }
+  }
+
+  @Test func armsThatWinAsTheyAreServeAPage() {
+    let text = plan(
+      "SELECT name FROM t WHERE made > (SELECT last FROM sync) AND name = 'none' OR made IS NULL ORDER BY made, name LIMIT 7"
+    )
+    #expect(text.contains("Append") && !text.contains("Second Plan"), "\(text)")
   }
 
   /// Each try may end with reading the table.
@@ -91,7 +108,8 @@ import Testing
     "SELECT (SELECT max(b.id) FROM t b WHERE b.made > a.made AND b.name = a.name) FROM t a WHERE a.id < 5",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1 LIMIT 1",
     "SELECT name FROM t, sync WHERE made > last AND id < last",
-    "SELECT count(name) FROM t, generate_series(5980, 5995) last WHERE made > last AND md5(name) < 'f'",
+    "SELECT count(name) FROM t, (VALUES (1), (2), (3), (4), (5), (6), (7), (8), (9)) v (last) WHERE made > last AND id + 0 > 9",
+    "SELECT count(b.name) FROM t a JOIN t b ON b.made > a.made WHERE a.name = 'none'",
   ])
   func whatHasABetterWayKeepsIt(_ query: String) { #expect(!plan(query).contains("Lists"), "\(plan(query))") }
 

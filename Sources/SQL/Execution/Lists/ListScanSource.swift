@@ -136,7 +136,15 @@ final class ListScanSource: TableSource {
     // An interval that only sifts would bring conflicts without a reason.
     guard unsafe isFirst || transaction.isolation != .serializable else { return nil }
     let limit = state.services.workMemoryBytes / IndexList.gatheredSizeBytes
-    let list = maker.gathered(unsafe try bounds.ranges(frame, &context), limit: limit)
+    let ranges: [KeyRange]
+    do { ranges = unsafe try bounds.ranges(frame, &context) } catch {
+      // It is only a try: the table's filter fails, too, if a row gets that far.
+      guard listing.mayBeMost, !error.isLasting, !plan.path.conditions.contains(where: \.runsStatements) else {
+        throw error
+      }
+      return nil
+    }
+    let list = maker.gathered(ranges, limit: limit)
     if isFirst, try !list.gather(most: listing.mayBeMost ? listing.mostGathered : .max) { return nil }
     return list
   }
