@@ -49,9 +49,9 @@ import Testing
   }
 
   @Test func aSubqueryTriesEverLessOftenInVain() throws {
-    let text = plan("SELECT (SELECT max(name) FROM t WHERE made > i) FROM generate_series(1, 31) i")
+    let text = plan("SELECT (SELECT name FROM t WHERE made > i LIMIT 1) FROM generate_series(1, 63) i")
     let entries = try #require(text.firstMatch(of: #/entries=(\d+)/#).flatMap { Int($0.1) }, "\(text)")
-    #expect(entries < 3000)
+    #expect(entries < 1000)
   }
 
   @Test func smallPartitionsAreLookedUpToo() {
@@ -88,10 +88,10 @@ import Testing
 
   @Test func aBoundFailsOnlyForARowThatNeedsIt() {
     for bound in ["1 / last", "(SELECT 1 / s.last FROM sync s WHERE s.last = sync.last)"] {
-      func answer(_ name: String) -> [String] {
-        session.lines("SELECT (SELECT count(name) FROM t WHERE name || '' = '\(name)' AND made > \(bound)) FROM sync")
+      func answer(_ test: String) -> [String] {
+        session.lines("SELECT (SELECT count(name) FROM t WHERE id + last \(test) AND made > \(bound)) FROM sync")
       }
-      #expect(answer("none") == ["count", "0"] && answer("n1")[0].contains("22012"), "\(bound)")
+      #expect(answer("< 0") == ["count", "0"] && answer("> 0")[0].contains("22012"), "\(bound)")
     }
   }
 

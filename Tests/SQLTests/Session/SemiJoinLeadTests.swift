@@ -73,7 +73,7 @@ import Testing
     expectRightRows(
       "task t",
       """
-      EXISTS (SELECT FROM member m WHERE person = 1 AND m.project = t.project
+      EXISTS (SELECT FROM member m WHERE person = 1 AND m.project = t.project + 0
         AND (since > 0 AND code::int > 5 OR since IS NULL AND code::int < 2000))
       """)
   }
