@@ -45,8 +45,6 @@ final class ListScanSource: TableSource {
   private var isWhole = false
   /// After a list that proved to have most rows: how many searches are left out, and how many were the last time.
   private var spared = (left: 0, last: 0)
-  /// The execution that those are of. A subquery closes its scans for each row.
-  private var sparedIn = -1
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ listing: Listing, transaction: Transaction) throws(SQLError) {
     (self.listing, isStreamed) = (listing, listing.isStreamed)
@@ -74,7 +72,6 @@ final class ListScanSource: TableSource {
       guard let range = unsafe try within.ranges(frame, &context).first, let upper = range.upper else { return }
       (rest.lower, rest.upper) = (range.lower, upper)
     }
-    if unsafe sparedIn != state.generation { (spared, sparedIn) = ((0, 0), unsafe state.generation) }
     if spared.left > 0 {
       spared.left -= 1
     } else if try search() {
@@ -231,6 +228,7 @@ final class ListScanSource: TableSource {
 
   override func close() {
     pause()
+    spared = (0, 0)
     found = []
     reader.close()
     intervals.close()
