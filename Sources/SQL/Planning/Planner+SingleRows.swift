@@ -80,9 +80,14 @@ extension Planner {
     case .values(let rows, _): return rows.count == 1
     case .function(let function): return function.items.allSatisfy { if case .scalar = $0.call { true } else { false } }
     case .limit(_, let count?, _, nil): return count.constantValue == .int(1)
-    case .project(let input, _), .filter(let input, _), .gate(let input, _): return hasOneRowAtMost(input)
+    case .project(let input, _), .filter(let input, _), .gate(let input, _), .lock(_, let input):
+      return hasOneRowAtMost(input)
     case .common(let id, _, _):
-      return if case .query(let rows, _)? = commonTables[id]?.body { hasOneRowAtMost(rows) } else { false }
+      switch commonTables[id]?.body {
+      case .query(let rows, _): return hasOneRowAtMost(rows)
+      case .modification(let modification): return hasOneRowAtMost(modification.source)
+      case nil: return false
+      }
     default: return false
     }
   }

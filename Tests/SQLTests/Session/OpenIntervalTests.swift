@@ -39,6 +39,8 @@ import Testing
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) AND id > 0",
     "SELECT name FROM t, (VALUES (5989), (7000)) v (last) WHERE made > last",
+    "WITH w AS (SELECT 5989 + id - 1 AS last FROM t WHERE id = 1 FOR UPDATE) SELECT name FROM t, w WHERE made > last",
+    "WITH w AS (UPDATE t SET name = 'x' WHERE id = 1 RETURNING 5988 + id AS last) SELECT name FROM t, w WHERE made > last",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR made < (SELECT min(last) - 5985 FROM sync)",
     "SELECT (SELECT id FROM t WHERE made > last AND name = 'none' LIMIT 1) FROM sync",
   ])
