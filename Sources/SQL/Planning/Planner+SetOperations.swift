@@ -33,6 +33,9 @@ extension Planner {
         let node = plan(rows, needed: slots(columns).union(slots(pushed)), filters: pushed)
         return (operation.all ? node : thinned(node, of: rows, computed: columns + pushed), columns)
       }
+      for (place, slot) in operation.slots.enumerated() where read.contains(slot) {
+        noteUnion(of: parts.map { $0.columns[place] }, in: slot)
+      }
       let rows = planned.reduce(0) { $0 + $1.plan.rows }
       let cost = planned.reduce(0) { $0 + $1.plan.cost } + rows * 0.1
       var node = PlanNode(.append(planned, slots: operation.slots), rows: rows, cost: cost)

@@ -48,7 +48,9 @@ extension Planner {
   func spread(of expression: TypedExpression) -> Spread? {
     let expression = expression.withoutRelabel
     guard let slot = expression.columnSlot else { return spread(ofKey: expression) }
-    guard let (table, base, isNamed) = estimatedTable(slot), case let place = slot - base else { return nil }
+    guard let (table, base, isNamed) = estimatedTable(slot), case let place = slot - base else {
+      return unitedSpreads[slot]
+    }
     let members = isNamed ? readMembers[base] : nil
     if table.uniquePlaces.contains(place) {
       let rows = members?.rows ?? rows(table)
@@ -79,6 +81,27 @@ extension Planner {
   func noteRead(_ tables: [TableDescriptor], by scan: TableScan) {
     guard tables.count > readMembers[scan.base]?.tables.count ?? 0 else { return }
     readMembers[scan.base] = ReadMembers(tables: tables, rows: tables.reduce(0) { $0 + rows($1) })
+  }
+
+  /// A union's column has the values of its parts' columns. The keys of different tables count as different, and other values
+  /// as the same: those of live and archived orders name the same buyers.
+  func noteUnion(of columns: [TypedExpression], in slot: FrameSlot) {
+    guard unitedSpreads[slot] == nil else { return }
+    var (rows, filled, shared) = (0.0, 0.0, 0.0)
+    var keys: [ObjectID: Double] = [:]
+    for column in columns where column.constantValue != .null {
+      guard let spread = spread(of: column) else { return }
+      (rows, filled) = (rows + spread.rows, filled + spread.rows * spread.present)
+      if isKey(column), let (table, _) = column.columnSlot.flatMap(tableColumn) {
+        keys[table.id] = spread.distinct
+      } else {
+        shared = max(shared, spread.distinct)
+      }
+    }
+    guard rows > 0 else { return }
+    var all = Spread(rows: rows, distinct: max(shared, keys.values.sorted().reduce(0, +)))
+    all.present = filled / rows
+    unitedSpreads[slot] = all
   }
 
   /// Each member expects the rows of one of its own values for `order = $1`, but few may have that order at all: the fraction

@@ -78,6 +78,8 @@ final class Planner {
   /// The partitions and children that scans read, by where their columns begin, and the one that is being planned.
   var readMembers: [FrameSlot: ReadMembers] = [:]
   var plannedMember: (base: FrameSlot, table: TableDescriptor)?
+  /// Of the columns of the unions that were planned.
+  var unitedSpreads: [FrameSlot: Spread] = [:]
   /// The expressions of keys that were bound, by table and text.
   var keyExpressions: [ObjectID: [[UInt8]: TypedExpression]] = [:]
   /// A foreign key mostly asks for values that few rows have, or none, however common the average one is.

@@ -48,6 +48,17 @@ import Testing
     }
   }
 
+  @Test func unions() throws {
+    let both = "(SELECT id, day, rare FROM t UNION ALL SELECT id, day, rare FROM p) u"
+    for query in [
+      "SELECT FROM \(both) JOIN t ON t.id = u.day WHERE t.id < 8000",
+      "SELECT FROM \(both) JOIN t ON t.day = u.day AND t.id < 300",
+      "SELECT FROM \(both) JOIN t ON t.id = u.id", "SELECT FROM \(both) GROUP BY day",
+    ] {
+      try expectNear(query)
+    }
+  }
+
   @Test func seriesInSelectLists() throws { try expectNear("SELECT generate_series(1, 5000)") }
 
   @Test func expressionsOfIndexes() throws {
