@@ -25,7 +25,9 @@ def run(url: str, queries: list[str]) -> list[Outcome]:
     failed = [place for place, (_, _, state) in enumerate(found) if state not in ("00000", "57014")] + [len(found)]
     if failed[0] < len(queries):
         raise RuntimeError(f"{url}: {queries[failed[0]]}\n{done.stderr.strip()[-600:]}")
-    return [Outcome(float(time), answer if state == "00000" else None) for answer, time, state in found]
+    # A timeout that comes as its query ends may cancel the next one at once, which is not a quick run.
+    return [Outcome(float(time), answer) if state == "00000" else Outcome(max(float(time), MOST_MILLISECONDS), None)
+            for answer, time, state in found]
 
 
 def quickest(url: str, queries: list[str], repetitions: int) -> list[Outcome]:
