@@ -144,7 +144,7 @@ struct PlanPrinter {
   }
 
   /// An estimate of rows: that of a join of many tables has no bound.
-  static func count(_ rows: Double) -> Int { Int(min(max(rows.rounded(), 1), 1e18)) }
+  static func count(_ rows: Double) -> Int { Int(estimate: max(rows.rounded(), 1), atMost: 1e18) }
 
   private mutating func line(
     _ depth: Int, _ arrow: String, _ text: String, _ node: PlanNode, _ measured: InstrumentedSource?
@@ -164,7 +164,7 @@ struct PlanPrinter {
   }
 
   func fixed(_ x: Double) -> String {
-    let hundredths = Int64(min(max(x, 0), 1e15) * 100)
+    let hundredths = Int(estimate: x * 100, atMost: 1e17)
     return "\(hundredths / 100).\(String(100 + hundredths % 100).dropFirst())"
   }
 

@@ -195,3 +195,8 @@ extension Planner {
     return nil
   }
 }
+
+extension Int {
+  /// Estimates are products without a bound: they may be infinite, and the quotient of two such is no number.
+  init(estimate: Double, atMost most: Double = 1e15) { self = Int(estimate < most ? Swift.max(estimate, 0) : most) }
+}

@@ -95,7 +95,7 @@ extension Planner {
     let reading = Cost.seek + rows(scan.table) * part * (1 + (lists.map(\.testCost).max() ?? 0))
     let most = lists.contains(where: \.mayBeMost) ? reading / Cost.fetch : reading
     path.listing = Listing(
-      lists, within: within, mostGathered: Int(min(most, mostGathered, 1e15)), sparesFetch: sparesFetch,
+      lists, within: within, mostGathered: Int(estimate: min(most, mostGathered)), sparesFetch: sparesFetch,
       triesInterval: isOpen && slots(within?.conditions ?? []).isSubset(of: scan.slots))
     path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.

@@ -113,7 +113,7 @@ extension Planner {
     let each = max(single.cost(of: 1), Cost.point)
     // A few rows are never worth more than their own keys: a serializable transaction meets all who write what it has read.
     return PlannedSubquery.Keys(
-      plan: whole, keys: keys, questions: Int(min(max(cost / each / 4, single.hasBounds ? 100 : 2), 1e15)))
+      plan: whole, keys: keys, questions: Int(estimate: max(cost / each / 4, single.hasBounds ? 100 : 2)))
   }
 
   /// The plan without its correlated predicates, and those; nil where they cannot be taken out.

@@ -59,6 +59,27 @@ import Testing
     }
   }
 
+  @Test func estimatesBeyondAllNumbers() {
+    let series = "generate_series(1, 9000000000000000000)"
+    let nested = (0..<18).reduce("SELECT 1 a") { rows, _ in "SELECT \(series) a FROM (\(rows)) x" }
+    let joined = "SELECT g0 a FROM " + (0..<18).map { "\(series) g\($0)" }.joined(separator: ", ")
+    for rows in [nested, joined] {
+      for query in [
+        "SELECT DISTINCT a FROM (?) y ORDER BY 1 LIMIT 3", "SELECT id FROM t JOIN (?) y ON id = a LIMIT 3",
+        "SELECT id FROM t, (?) y WHERE day > a ORDER BY id LIMIT 3", "SELECT * FROM t WHERE id IN (?)",
+        "SELECT a, count(*) FROM (?) y GROUP BY 1 ORDER BY 1 LIMIT 1",
+        "SELECT rank() OVER (ORDER BY a) FROM (?) y LIMIT 1",
+        "SELECT EXISTS (SELECT FROM (?) y JOIN p ON a = p.day WHERE p.id = t.id) FROM t",
+        "DELETE FROM t USING (?) y WHERE id = a",
+      ] {
+        for explain in ["EXPLAIN", "EXPLAIN (FORMAT JSON)"] {
+          let lines = session.lines("\(explain) \(query.replacing("?", with: rows))")
+          #expect(lines.first == "QUERY PLAN", "\(query): \(lines.prefix(1))")
+        }
+      }
+    }
+  }
+
   @Test func seriesInSelectLists() throws { try expectNear("SELECT generate_series(1, 5000)") }
 
   @Test func expressionsOfIndexes() throws {
