@@ -57,7 +57,9 @@ import Testing
   }
 
   @Test func toolsAreExecutable() {
-    for tool in ["tools/setup", "tools/quickstart", "tools/test", "tools/manual", "tools/wheel", ".ci/run"] {
+    for tool in [
+      "tools/setup", "tools/build", "tools/quickstart", "tools/test", "tools/manual", "tools/wheel", ".ci/run",
+    ] {
       let path = House.root.appendingPathComponent(tool).path
       #expect(FileManager.default.isExecutableFile(atPath: path), "\(tool) is missing or has no run bit")
     }
