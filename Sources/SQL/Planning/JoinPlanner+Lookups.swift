@@ -27,8 +27,31 @@ extension JoinPlanner {
       guard set & bit(index) != 0, leaf.kind != .semi, leaf.kind != .anti, !planner.hasOneRowAtMost(bases[index]) else {
         return rows
       }
-      if case .values(let listed, _) = bases[index].kind { return rows * Double(max(listed.count, 1)) }
+      if let few = mostRows(of: bases[index]) { return rows * max(few, 1) }
       return leaf.plan.scannedTable == nil ? .infinity : rows * max(order.relations[index].total, 1)
+    }
+  }
+
+  /// Where it names its rows, counts them, or asks an index for a value of a column that is next to unique.
+  private func mostRows(of node: PlanNode) -> Double? {
+    switch node.kind {
+    case .values(let listed, _): return Double(listed.count)
+    case .project(let input, _), .filter(let input, _), .gate(let input, _): return mostRows(of: input)
+    case .limit(_, let count?, _, nil):
+      guard case .int(let most)? = count.constantValue else { return nil }
+      return Double(most)
+    case .scan(let plan):
+      if plan.path.isKeyList, plan.path.equal.count == 1, case .anyOf(let keys) = plan.path.equal[0] {
+        return Double(keys.count)
+      }
+      let table = plan.scan.table
+      guard plan.path.listing == nil, plan.path.skips == nil, plan.path.equal.first?.isSingle == true,
+        let column = plan.path.index?.keys[0].column, let known = planner.known(table), !known.isStale,
+        let distinct = known.distinct(column - 1), known.rows < 1.1 * distinct,
+        known.frequentValues(column - 1, of: table).isEmpty
+      else { return nil }
+      return 2
+    default: return nil
     }
   }
 

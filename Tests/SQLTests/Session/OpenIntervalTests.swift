@@ -43,6 +43,9 @@ import Testing
     "WITH w AS (UPDATE t SET name = 'x' WHERE id = 1 RETURNING 5988 + id AS last) SELECT name FROM t, w WHERE made > last",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR made < (SELECT min(last) - 5985 FROM sync)",
     "SELECT (SELECT id FROM t WHERE made > last AND name = 'none' LIMIT 1) FROM sync",
+    "SELECT b.name FROM t a JOIN t b ON b.made > a.made WHERE a.made = (SELECT last FROM sync)",
+    "SELECT b.name FROM t a JOIN t b ON b.made > a.id WHERE a.id IN (5989, 6000)",
+    "SELECT name FROM t, (SELECT id FROM t WHERE id IN (5989, 5999, 6000) ORDER BY id LIMIT 2) a WHERE made > a.id",
   ])
   func theBoundMayComeFromAnywhere(_ query: String) {
     _ = session.lines("UPDATE sync SET last = 5989; ANALYZE sync")
