@@ -33,6 +33,14 @@ struct ChosenKeys {
       let reference = equal.members.first(where: { !planner.isKey($0.column) }), let slot = reference.column.columnSlot,
       let large = sample(reference), large.count >= SampledTable.leastRows
     else { return nil }
+    // A value of the key itself is passed on to the other table.
+    if planner.kind != nil, !large.isWhole,
+      cluster.leaves[key.leaf].filters.contains(where: {
+        $0.hasParameter && $0.equated?.0.isSame(as: key.column) != true
+      })
+    {
+      planner.missesChosenKeys = true
+    }
     let (chosen, _, untried) = small.hits(cluster.leaves[key.leaf].filters)
     // Where none is chosen, the row may be newer than the sample.
     guard untried.isEmpty, (1...Self.mostKeys).contains(chosen.rowCount), let keys = small.column(key.column),

@@ -35,6 +35,12 @@ final class Forecast: EvaluationHost {
     return withExtendedLifetime(none) { (try? expression.value(none.frame, &context)).map { Datum($0) } }
   }
 
+  /// With constants for what is computed of constants.
+  func folded(_ expression: TypedExpression) -> TypedExpression {
+    var context = makeContext(arena)
+    return expression.folded(&context)
+  }
+
   /// An expression over the places of a table's columns, for each of some stored rows: nil where it fails, or lacks a column.
   func map<T>(
     _ expression: TypedExpression, over rows: some Sequence<[UInt8]>, of table: TableDescriptor, _ take: (Value) -> T

@@ -23,7 +23,7 @@ extension Planner {
   private static let mostFrequentValues = 32
 
   func frequentValues(of plan: PlannedStatement) -> [FrequentValues] {
-    guard dependsOnValues, values == nil, assumed.isEmpty, !seeksRareValues else { return [] }
+    guard dependsOnValues, values == nil, kind == nil, assumed.isEmpty, !seeksRareValues else { return [] }
     var found: [FrequentValues] = []
     for (_, value, frequent) in skewedEqualities(of: plan, { value, _ in value.isBareParameter || value.isOfSettings })
     {

@@ -245,11 +245,12 @@ enum KeyConditions {
   }
 
   /// Whether a pattern that is not known yet is meant as what texts begin with: `path LIKE parent.path || '/%'`. Others may well
-  /// begin with a wildcard, and have a whole index read; for parameters an execution is planned anew.
+  /// begin with a wildcard, and have a whole index read; parameters get plans for their values.
   private static func isBeginning(
     _ pattern: TypedExpression, of test: TextBeginning, _ slots: (TypedExpression) -> SlotSet
   ) -> Bool {
     if case .startsWith = test { return true }
+    if case .call(let function, _) = pattern.node, function === ScalarFunction.patternWithBeginning { return true }
     guard case .like(foldsCase: false) = test else { return false }
     var parts = [pattern.withoutRelabel]
     while case .call(let function, let operands) = parts[0].node, function.symbol == "||", operands.count == 2 {

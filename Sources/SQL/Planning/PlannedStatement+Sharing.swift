@@ -10,6 +10,8 @@ extension PlannedStatement {
     case likely
     /// The same, but small tables are read whole, as they may not be for known values.
     case withWholeTables
+    /// Some values need another plan: only those for kinds of values are run.
+    case byKinds
   }
 
   /// Up to this cost a plan of several tables is not worth being made for each value: about a millisecond.
@@ -20,8 +22,10 @@ extension PlannedStatement {
   /// A plan for all partitions takes memory for each.
   private static let mostScans = 128
 
-  /// Nil where some values may need another plan.
-  func fitness(_ statistics: StatisticsStore) -> Fitness? {
+  /// Nil where each statement is to be planned itself.
+  ///
+  /// - Parameter isReplanned: whether a prepared statement with this plan would be planned for its values.
+  func fitness(_ statistics: StatisticsStore, isReplanned: Bool) -> Fitness? {
     var scans: [(plan: ScanPlan, cost: Double)] = []
     var isPlain = true
     let roots = roots
@@ -35,12 +39,13 @@ extension PlannedStatement {
       }
     }
     guard isPlain, scans.count <= Self.mostScans else { return nil }
+    if isReplanned { return .byKinds }
     if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
     if scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) { return .likely }
     let bounds = scans.flatMap(\.plan.path.equalValues).filter(\.hasParameter)
     guard roots.reduce(0, { $0 + $1.cost }) <= max(Self.mostCost, Double(scans.count) * Replanning.planningCost),
       scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, bounds, statistics) })
-    else { return nil }
+    else { return .byKinds }
     return scans.allSatisfy(\.plan.path.hasBounds) ? .likely : .withWholeTables
   }
 

@@ -30,18 +30,14 @@ extension Planner {
     folded(folded(expression).rewritten { withPlainDates(simplified(inlining($0) ?? $0)) })
   }
 
-  /// With constants for the parameters whose values are known, but for long ones: trying those on samples takes too long.
+  /// With constants for what is known of its parameters.
   func withValues(_ expression: TypedExpression) -> TypedExpression {
     guard expression.hasParameter else { return expression }
     dependsOnValues = true
+    if let (choices, kind) = kind { return choices.decided(expression, as: kind) }
     guard let values else { return expression }
-    return expression.rewritten { part in
-      guard case .parameter(let number) = part.node, part.type.id != .unknown, part.type.id != .record,
-        let value = values[number]
-      else { return part }
-      if case .bytes(let bytes) = value, bytes.count > 8192 { return part }
-      return .constant(value, part.type, at: part.position)
-    }
+    choices?.note(expression)
+    return expression.with(values)
   }
 
   /// An expression that is computed for each of so many rows. For a few, folding takes longer than it saves.

@@ -26,12 +26,12 @@ extension Planner {
     let given = leading?.conditions ?? []
     let lists: [IndexList] = conditions.compactMap { condition in
       guard let (item, isOrdered, isExact) = itemCondition(condition, scan, index, own) else { return nil }
-      let isFixed = slots(item.query).isEmpty && !item.query.hasParameter
+      let isFixed = slots(item.query).isEmpty && !gauged(item.query).hasParameter
       let mayBeMost = item.isOneSided && sample(of: scan)?.canTry(condition) != true
       if item.isOneSided, !mayBeMost, fraction([condition], of: scan) > 1 / Cost.fetch { return nil }
       let isKnown =
         item.parts == .values
-        || isFixed && rows(scan.table) >= Cost.leastRows && sample(of: scan)?.canTry(condition) == true
+        || isFixed && rows(scan.table) >= Cost.leastRows && sample(of: scan)?.canTry(gauged(condition)) == true
       let subject = expression(of: index.keys[item.place], scan)
       let computing = subject.map { $0.isSlow ? Cost.slowCall : longCost(scan, slots($0)) } ?? 0
       let testing = item.parts == .values || item.parts.isOfIntervals ? 0 : Cost.itemTest

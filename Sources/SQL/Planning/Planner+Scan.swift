@@ -56,7 +56,7 @@ extension Planner {
     addListPaths(request, items: items, isLimited: limit != nil, to: &paths)
     if seeksRareValues, paths.contains(where: { !$0.path.equal.isEmpty }) { paths.removeAll { $0.path.equal.isEmpty } }
     // Costs are rough. For a frequent value, the index of the usual plan is given up only for a clear gain.
-    if !assumed.isEmpty, paths.first?.path.hasBounds == false,
+    if !assumed.isEmpty, kind == nil, paths.first?.path.hasBounds == false,
       conditions.contains(where: { !foreseen($0).isSame(as: $0) })
     {
       paths[0].weight *= 3
@@ -141,7 +141,7 @@ extension Planner {
   /// another index ends by reading the table.
   func mayHaveFew(_ path: AccessPath, _ own: SlotSet) -> Bool {
     (path.lower != nil || path.upper != nil)
-      && path.conditions.contains { $0.hasParameter || $0.hasSubplan || !slots($0).isSubset(of: own) }
+      && path.conditions.contains { gauged($0).hasParameter || $0.hasSubplan || !slots($0).isSubset(of: own) }
   }
 
   /// A way to read a table, what is left to be tested, and its cost: as it is, and for comparing it with others.

@@ -70,6 +70,12 @@ final class Planner {
   var askedSubqueries: Set<Int> = []
   /// What the parameters are, where the plan is for one execution.
   let values: ParameterValues?
+  /// Where it is set, what those values decide is noted.
+  var choices: ValueChoices?
+  /// What is decided, where the plan is for a kind of values.
+  var kind: (choices: ValueChoices, kind: ValueChoices.Kind)?
+  /// Whether parameters choose rows of a small table, whose share of a large one no `SampleGauge` tells: see `ChosenKeys`.
+  var missesChosenKeys = false
   /// What some parameters and settings are taken for, in estimates: see `FrequentValues`.
   var assumed: [AssumedValue] = []
   /// See `PlannedStatement.dependsOnValues`.

@@ -35,7 +35,7 @@ final class PlanVariants {
     }
   }
 
-  fileprivate func rank(_ values: ParameterValues, _ session: SQLSession) -> Rank {
+  func rank(_ values: ParameterValues, _ session: SQLSession) -> Rank {
     var rank = 0
     for place in frequent.indices {
       let share = found(place, values, session)?.share ?? 0

@@ -6,7 +6,8 @@ internal import Values
 // A kept plan serves all values of its parameters. That is no loss where it finds few rows by keys. But `$1 IS NULL OR id = $1`,
 // `name LIKE $1`, `state = $1` with a partial index or a rare state, and `OFFSET $1` have good plans only for known values. So
 // where the kept plan reads large tables whole, or filters many rows by parameters, the statement is planned again with its values. If that gives the same plan time after time,
-// it is tried ever more rarely, unless planning is next to nothing beside running. Settings count as parameters.
+// it is tried ever more rarely, unless planning is next to nothing beside running. Settings count as parameters. If it gives
+// a better plan time after time, plans are kept for kinds of values (KindPlans.swift).
 
 /// The values of a statement's parameters.
 enum ParameterValues {
@@ -19,6 +20,13 @@ enum ParameterValues {
     switch self {
     case .given(let values): number <= values.count ? values[number - 1] : nil
     case .lent(let values): number <= values.count ? Datum(values[number - 1]) : nil
+    }
+  }
+
+  func isNull(_ number: Int) -> Bool {
+    switch self {
+    case .given(let values): number <= values.count && values[number - 1].isNull
+    case .lent(let values): number <= values.count && values[number - 1].isNull
     }
   }
 }
@@ -122,15 +130,42 @@ extension SQLSession {
   }
 
   func runner(
-    _ prepared: PreparedStatement, inPlaceOf kept: StatementRunner, _ values: ParameterValues,
+    _ prepared: PreparedStatement, inPlaceOf usual: StatementRunner, _ values: ParameterValues,
     _ measurement: Measurement?
   ) throws(SQLError) -> StatementRunner {
-    let kept = try variant(of: kept, prepared, for: values, measurement) ?? kept
-    guard kept.replanning?.isDue() == true, mayPlanForValues, let statement = prepared.statement else { return kept }
-    let binder = try binder(for: prepared)
-    let plan = try SQLSession.plan(statement, binder, makePlanner(binder, values: values, reading: prepared.rowsRead))
+    var kept = try variant(of: usual, prepared, for: values, measurement) ?? usual
+    var wanted: KindPlans.Key?
+    if let kinds = usual.kindPlans, kept.replanning != nil, mayPlanForValues {
+      switch try kinds.find(values, beside: usual, self) {
+      case .runner(let runner): kept = runner
+      case .wanted(let key): wanted = key
+      case .nothing: break
+      }
+    }
+    guard kept.replanning?.isDue() == true, mayPlanForValues, let made = try plan(prepared, for: values, beside: usual)
+    else { return kept }
+    let (plan, binder) = (made.plan, made.binder)
     guard kept.replanning?.takes(plan) == true else { return kept }
+    if let choices = made.choices { usual.kindPlans = KindPlans(choices, of: usual.plan, binder) }
+    if let wanted,
+      let runner = try usual.kindPlans?.make(wanted, like: plan, for: values, prepared, beside: usual, self)
+    {
+      return runner
+    }
     return try runner(of: plan, binder, prepared, inPlaceOf: kept, measurement)
+  }
+
+  /// With what the values decide, unless that is known.
+  func plan(_ prepared: PreparedStatement, for values: ParameterValues, beside usual: StatementRunner) throws(SQLError)
+    -> (plan: PlannedStatement, binder: Binder, choices: ValueChoices?)?
+  {
+    guard let statement = prepared.statement else { return nil }
+    let binder = try binder(for: prepared)
+    let planner = makePlanner(binder, values: values, reading: prepared.rowsRead)
+    plansForValues += 1
+    if usual.kindPlans == nil { planner.choices = ValueChoices() }
+    let plan = try SQLSession.plan(statement, binder, planner)
+    return (plan, binder, planner.choices)
   }
 
   func runner(
@@ -166,6 +201,12 @@ extension PlannedStatement {
       }
     }
     return roots
+  }
+
+  var scans: [ScanPlan] {
+    var scans: [ScanPlan] = []
+    for root in roots { root.visit { if case .scan(let scan) = $0.kind { scans.append(scan) } } }
+    return scans
   }
 
   /// Tells plans apart that read by other indexes or bounds, or put rows together in another way.

@@ -81,6 +81,8 @@ package final class SQLSession {
   var identities: [String: ObjectID] = [:]
   @safe @exclusivity(unchecked) var transactionStart: Int64 = 0
   @safe @exclusivity(unchecked) var statementStart: Int64 = 0
+  /// How many plans were made for the values of an execution, or for their kind.
+  package internal(set) var plansForValues = 0
   var cachedFormat = TextFormat()
   /// That of the settings when `cachedFormat` was read.
   var cachedMeaning = UInt64.max

@@ -8,8 +8,8 @@ internal import Values
 //
 // 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the
 //    settings that it was made under (`Settings.meaning`).
-// 2. Its plan is used where no value could have a much better one (PlannedStatement+Sharing.swift). Where that is not certain,
-//    it is set aside for a while when it has been slow.
+// 2. Its plan is used where no value could have a much better one (PlannedStatement+Sharing.swift), and else those for
+//    kinds of values (KindPlans.swift). Where that is not certain, it is set aside for a while when it has been slow.
 // 3. Where the pattern cannot be planned, or a constant cannot be read as its type, the statement is planned itself, and says
 //    so. That a value does not fit its column is found only when a row gets to it.
 
@@ -108,7 +108,7 @@ extension SQLSession {
     if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
     plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.constants.count)
     let known = plan.statement.runner
-    let runner: StatementRunner
+    var runner: StatementRunner
     do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
       // Waiting for a table is the same for both.
       guard ["42", "22", "0A"].contains(error.state.rawValue.prefix(2)) else { throw error }
@@ -116,9 +116,8 @@ extension SQLSession {
       return nil
     }
     if runner !== known {
-      guard runner.replanning?.isForIntervals ?? true, !plan.statement.mayPass,
-        runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo),
-        let fitness = runner.plan.fitness(database.statistics),
+      guard !plan.statement.mayPass, runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo),
+        let fitness = runner.plan.fitness(database.statistics, isReplanned: runner.replanning?.isForIntervals == false),
         // Statements in functions have no clock of their own to be judged by.
         fitness == .certain || !isDynamic
       else {
@@ -136,6 +135,13 @@ extension SQLSession {
     // Who has read all of a table meets everybody who writes to it.
     if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }
     guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
+    if plan.fitness == .byKinds {
+      // Its second statement may be the same text again, which then keeps a plan of its own.
+      guard runner === known, mayPlanForValues,
+        let own = try kindRunner(ofPattern: plan.statement, beside: runner, .given(values))
+      else { return nil }
+      runner = own
+    }
     prepared.shared = plan
     sharedPlans.runs += 1
     prepared.plannedSettings = settings.meaning

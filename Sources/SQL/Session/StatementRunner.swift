@@ -31,6 +31,8 @@ final class StatementRunner {
   @safe @exclusivity(unchecked) var replanning: Replanning?
   /// Nil where none of those values stands out.
   let variants: PlanVariants?
+  /// Once a plan for values has been better.
+  var kindPlans: KindPlans?
   var servesAllValues: Bool { replanning == nil && variants == nil }
   /// Set where its plan has a `Hope`.
   var origin: PlanOrigin?

@@ -164,6 +164,28 @@ import Testing
     #expect(session.sharedPlanRuns == 0)
   }
 
+  /// The second statement plans the pattern, the third tells its choices, and the fifth is the second of its kind.
+  @Test(arguments: [
+    ("name LIKE 'n1#%'", "name LIKE '%1#'"), ("state = 1 AND id > #", "state = 2 AND id > #"),
+  ])
+  func valuesOfOneKindShareAPlan(_ some: String, _ others: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, name text, state int); CREATE INDEX ON t (name);
+      CREATE INDEX ON t (id) WHERE state = 1; INSERT INTO t SELECT i, 'n' || i, i % 3 FROM generate_series(1, 18) i
+      """)
+    func query(_ condition: String, _ number: Int) -> String {
+      "SELECT * FROM t WHERE \(condition.replacing("#", with: "\(number)")) ORDER BY id"
+    }
+    var answers = (0..<5).map { session.lines(query(some, $0)) }
+    #expect(session.sharedPlanRuns == 1)
+    answers.append(session.lines(query(others, 5)))
+    #expect(session.sharedPlanRuns == 1)
+    let oracle = (0..<6).map { session.lines("SELECT * FROM (\(query($0 < 5 ? some : others, $0))) x\($0)") }
+    #expect(answers == oracle)
+  }
+
   @Test func listsOfSimilarLengthsShareAPlan() throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 9)")
