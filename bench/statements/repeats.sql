@@ -11,12 +11,12 @@ SELECT format('EXECUTE p (%L)', timestamp '2025-02-20 15:45' + i * interval '1 s
 SELECT format('EXECUTE p (%L)', timestamp '2025-02-20 15:45' + i * interval '1 s') FROM generate_series(1, 500) i \gexec
 
 -- 3 a page of them in another order
--- before: PREPARE p (timestamp) AS SELECT * FROM post WHERE made > $1 ORDER BY id LIMIT 100;
+-- before: PREPARE p (timestamp) AS SELECT * FROM post WHERE made > $1 ORDER BY title LIMIT 100;
 -- after: DEALLOCATE p;
 SELECT format('EXECUTE p (%L)', timestamp '2025-02-20 15:45' + i * interval '1 s') FROM generate_series(1, 500) i \gexec
 
--- 4 whether there are any
--- before: PREPARE p (timestamp) AS SELECT EXISTS (SELECT FROM post WHERE made > $1 AND editor > 5);
+-- 4 their count
+-- before: PREPARE p (timestamp) AS SELECT count(editor) FROM post WHERE made > $1;
 -- after: DEALLOCATE p;
 SELECT format('EXECUTE p (%L)', timestamp '2025-02-20 15:45' + i * interval '1 s') FROM generate_series(1, 500) i \gexec
 
