@@ -21,6 +21,7 @@ struct SampleGauge {
       let scan = own.scan
       guard let statistics = planner.known(scan.table), let sample = planner.sample(of: scan) else { continue }
       let conditions = own.conditions.map(planner.foreseen).filter { sample.canTry($0.withNullsForParameters) }
+        .map { inColumnsType($0, planner) ?? $0 }
       for condition in conditions where condition.hasParameter && !namesOneRow(condition, scan) {
         // Two ends say more together than each alone.
         let group = conditions.filter { $0.columnsUsed == condition.columnsUsed }
@@ -33,6 +34,15 @@ struct SampleGauge {
       }
     }
     return found
+  }
+
+  /// Drivers send instants for timestamps. Converted once, they are compared with the sample's column as numbers.
+  private static func inColumnsType(_ condition: TypedExpression, _ planner: Planner) -> TypedExpression? {
+    guard let (comparison, column, value) = condition.anyComparison, column.isColumn, column.type.id.isDay,
+      column.type.id != value.type.id,
+      let converted = try? planner.binder.resolver.coerce(value, to: SQLType(column.type.id), .explicit)
+    else { return nil }
+    return planner.compared(column, comparison, converted, at: nil)
   }
 
   private static func namesOneRow(_ condition: TypedExpression, _ scan: TableScan) -> Bool {

@@ -26,52 +26,51 @@ struct ValueChoices {
   // MARK: Finding them
 
   /// Looks at an expression into which values are put.
-  mutating func note(_ expression: TypedExpression) { note(expression, decides: true) }
+  mutating func note(_ expression: TypedExpression) {
+    noteParameters(expression)
+    note(expression, isWhole: true)
+  }
 
-  /// - Parameter decides: whether its value counts, even if that is no Boolean. Nil within an expression that has been noted.
-  private mutating func note(_ part: TypedExpression, decides: Bool?) {
+  private mutating func noteParameters(_ part: TypedExpression) {
+    guard !hasTooMany else { return }
+    guard case .parameter(let number) = part.node else { return part.forEachChild { noteParameters($0) } }
+    if part.takesValue, !parameters.contains(where: { $0.number == number }) { parameters.append((number, part.type)) }
+  }
+
+  /// - Parameter isWhole: whether it is no operand, so that its value counts even if that is no Boolean.
+  private mutating func note(_ part: TypedExpression, isWhole: Bool) {
     guard !hasTooMany, part.hasParameter else { return }
-    if case .parameter(let number) = part.node, part.takesValue, !parameters.contains(where: { $0.number == number }) {
-      parameters.append((number, part.type))
-    }
-    guard let decides else { return part.forEachChild { note($0, decides: nil) } }
-    if decides || part.type.id == .bool, part.isOfParameters {
+    if isWhole || part.type.id == .bool, part.isOfParameters {
       if part.nullTest == nil { add(part) }
-      return part.forEachChild { note($0, decides: nil) }
+      return
     }
     if let pattern = Pattern(part), !patterns.contains(where: pattern.isSame) { patterns.append(pattern) }
-    if case .cases(let operand?, _, _) = part.node { note(operand, decides: true) }
-    part.forEachChild { note($0, decides: false) }
+    if case .cases(let operand?, _, _) = part.node { note(operand, isWhole: true) }
+    part.forEachChild { note($0, isWhole: false) }
   }
 
   private mutating func add(_ expression: TypedExpression) {
     if !hasTooMany, !expressions.has(expression) { expressions.append(expression) }
   }
 
-  /// Adds what a plan for any values compares with the columns of partial indexes' predicates.
-  mutating func notePartialIndexes(of plan: PlannedStatement, _ binder: Binder) {
-    var deciding: [ObjectID: Set<Int>] = [:]
+  /// Adds what may decide whether an index can serve a plan's scans: what is compared with the columns of partial indexes'
+  /// predicates, and what may make an expression that of an index (`doc ->> $1`).
+  mutating func noteIndexes(of plan: PlannedStatement, _ binder: Binder) {
+    var indexed: [ObjectID: IndexedParts] = [:]
     for scan in plan.scans {
-      let table = scan.scan.table
-      let places = deciding[table.id] ?? Self.decidingPlaces(of: table, binder)
-      deciding[table.id] = places
+      let parts = indexed[scan.scan.table.id] ?? IndexedParts(of: scan.scan.table, binder)
+      indexed[scan.scan.table.id] = parts
+      func isOfPredicate(_ part: TypedExpression) -> Bool {
+        part.withoutRelabel.columnSlot.map { parts.places.contains($0 - scan.scan.base) } == true
+      }
       func note(_ part: TypedExpression) {
         guard part.hasParameter else { return }
-        if part.hasChild(where: { $0.withoutRelabel.columnSlot.map { places.contains($0 - scan.scan.base) } == true }) {
+        if part.hasChild(where: isOfPredicate) || parts.mayHave(part) {
           part.forEachChild { if $0.hasParameter, $0.isOfParameters { add($0.withoutRelabel) } }
         }
         part.forEachChild(note)
       }
-      if !places.isEmpty { scan.conditions.forEach(note) }
-    }
-  }
-
-  private static func decidingPlaces(of table: TableDescriptor, _ binder: Binder) -> Set<Int> {
-    table.secondaryIndexes.compactMap(\.predicate).reduce(into: []) { places, predicate in
-      for part in (try? binder.rowCondition(predicate.tree, table, .indexPredicate))?.conjuncts ?? []
-      where !part.isNullTestOfColumn {
-        places.formUnion(part.columnsUsed)
-      }
+      scan.conditions.forEach(note)
     }
   }
 
@@ -131,6 +130,34 @@ struct ValueChoices {
     default: break
     }
     return rest
+  }
+}
+
+/// Where the indexes of a table have constants.
+private struct IndexedParts {
+  /// The columns that predicates compare.
+  private(set) var places: Set<Int> = []
+  /// The calls that keys are made of.
+  private var functions: Set<String> = []
+
+  init(of table: TableDescriptor, _ binder: Binder) {
+    for index in table.secondaryIndexes {
+      let predicate = index.predicate.flatMap { try? binder.rowCondition($0.tree, table, .indexPredicate) }
+      for part in predicate?.conjuncts ?? [] where !part.isNullTestOfColumn { places.formUnion(part.columnsUsed) }
+      for stored in index.keys.compactMap(\.expression) {
+        if let key = try? binder.rowValue(stored.tree, table, .indexExpression) { noteFunctions(key) }
+      }
+    }
+  }
+
+  private mutating func noteFunctions(_ part: TypedExpression) {
+    if case .call(let function, _) = part.node, part.type.id != .bool { functions.insert(function.name) }
+    part.forEachChild { noteFunctions($0) }
+  }
+
+  func mayHave(_ part: TypedExpression) -> Bool {
+    guard case .call(let function, _) = part.node else { return false }
+    return functions.contains(function.name) && part.contains(\.isColumn)
   }
 }
 

@@ -33,43 +33,47 @@ final class KindPlans {
     var lastUse: Int
   }
 
-  private static var mostPlans: Int { RepeatedStatements.hasPlenty ? 16 : 2 }
-  /// Beyond the first ones, a plan is tried for so many executions at most; after so many in a row without a plan, only one of as
-  /// many looks for one.
-  private static let period = 32
+  private static let mostPlans = 16
+  /// Beyond the first ones, a plan is tried for so many executions at most.
+  private static let usesForTry = 32
+  /// When so many executions in a row have found no plan, only one of as many looks for one.
+  private static let patience = 32
 
   private let choices: ValueChoices
   private var entries: [Entry] = []
   private var seen = SeenHashes()
   private var uses = 0
-  private var misses = 0
+  private var usesSinceFound = 0
   private var tries = 0
 
   /// - Parameter choices: what the plan for some values has shown.
   init(_ choices: ValueChoices, of usual: PlannedStatement, _ binder: Binder) {
     var choices = choices
-    choices.notePartialIndexes(of: usual, binder)
+    choices.noteIndexes(of: usual, binder)
     self.choices = choices
   }
 
   func find(_ values: ParameterValues, beside usual: StatementRunner, _ session: SQLSession) throws(SQLError) -> Found {
     uses += 1
-    misses += 1
-    guard misses < Self.period || misses % Self.period == 0, let kind = choices.kind(of: values, session.makeForecast())
+    usesSinceFound += 1
+    session.keptKinds.uses += 1
+    guard usesSinceFound < Self.patience || usesSinceFound % Self.patience == 0,
+      let kind = choices.kind(of: values, session.makeForecast())
     else { return .nothing }
     var key = Key(kind: kind, rank: usual.variants?.rank(values, session) ?? 0)
     key.readings = Self.readings(gauges(of: kind) ?? [], values, session)
     guard let place = entries.firstIndex(where: { $0.key == key }) else {
-      let isWanted = seen.repeats(key.hashValue) && tries < 16 + uses / Self.period && !ProcessMemory.isTight
+      let isWanted =
+        seen.repeats(key.hashValue) && tries < Self.mostPlans + uses / Self.usesForTry && !ProcessMemory.isTight
       return isWanted ? .wanted(key) : .nothing
     }
-    entries[place].lastUse = uses
+    entries[place].lastUse = session.keptKinds.uses
     guard var runner = entries[place].runner else { return .nothing }
     if runner.isBusy || runner.wasCutOff {
       runner = try runner.renewed(for: session)
       entries[place].runner = runner
     }
-    misses = 0
+    usesSinceFound = 0
     return .runner(runner)
   }
 
@@ -102,14 +106,35 @@ final class KindPlans {
     let gauges = gauges(of: key.kind) ?? own ?? []
     var key = key
     key.readings = Self.readings(gauges, values, session)
-    while entries.count >= Self.mostPlans,
-      let oldest = entries.indices.min(by: { entries[$0].lastUse < entries[$1].lastUse })
-    {
-      entries.remove(at: oldest)
-    }
-    entries.append(Entry(key: key, gauges: gauges, runner: runner, lastUse: uses))
-    if runner != nil { misses = 0 }
+    if entries.count == Self.mostPlans { dropOldest() }
+    session.keptKinds.makeRoom(for: self)
+    entries.append(Entry(key: key, gauges: gauges, runner: runner, lastUse: session.keptKinds.uses))
+    if runner != nil { usesSinceFound = 0 }
     return runner
+  }
+
+  fileprivate var count: Int { entries.count }
+  fileprivate var oldestUse: Int { entries.map(\.lastUse).min() ?? .max }
+
+  fileprivate func dropOldest() {
+    let oldest = oldestUse
+    entries.removeAll { $0.lastUse == oldest }
+  }
+}
+
+/// Bounds the plans for kinds that all statements of a session have together, at some 60 kB for a join.
+struct KeptKinds {
+  private struct Holder { weak var plans: KindPlans? }
+  private var holders: [Holder] = []
+  fileprivate var uses = 0
+
+  /// For one more plan, by dropping those that were used longest ago.
+  fileprivate mutating func makeRoom(for own: KindPlans) {
+    let all = holders.compactMap(\.plans).filter { $0 !== own && $0.count > 0 } + [own]
+    holders = all.map(Holder.init)
+    while all.reduce(0, { $0 + $1.count }) >= RepeatedStatements.mostKept {
+      all.min { $0.oldestUse < $1.oldestUse }?.dropOldest()
+    }
   }
 }
 
@@ -126,7 +151,7 @@ extension SQLSession {
       return nil
     }
     switch try kinds.find(values, beside: usual, self) {
-    case .runner(let runner): return runner
+    case .runner(let runner): return try replanned(runner, pattern, beside: usual, values, nil)
     case .nothing: return nil
     case .wanted(let key):
       guard let model = try plan(pattern, for: values, beside: usual)?.plan else { return nil }

@@ -346,7 +346,9 @@ extension SQLSession {
         OutputColumn(
           name: "", expression: try binder.resolver.assign(bound, to: type, column: "parameter")))
     }
-    return try evaluate(outputs, binder)
+    // A plan for literals would take longer than most statements that they are given to.
+    let literals = outputs.compactMap(\.expression.constantValue)
+    return literals.count == outputs.count ? literals : try evaluate(outputs, binder)
   }
 
   /// The one row of expressions that need no table.

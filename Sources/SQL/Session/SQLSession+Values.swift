@@ -142,6 +142,16 @@ extension SQLSession {
       case .nothing: break
       }
     }
+    return try replanned(kept, prepared, beside: usual, values, measurement, wanted: wanted)
+  }
+
+  /// `kept`, unless a plan for the values is due and differs.
+  ///
+  /// - Parameter wanted: the kind for which a plan is then tried.
+  func replanned(
+    _ kept: StatementRunner, _ prepared: PreparedStatement, beside usual: StatementRunner, _ values: ParameterValues,
+    _ measurement: Measurement?, wanted: KindPlans.Key? = nil
+  ) throws(SQLError) -> StatementRunner {
     guard kept.replanning?.isDue() == true, mayPlanForValues, let made = try plan(prepared, for: values, beside: usual)
     else { return kept }
     let (plan, binder) = (made.plan, made.binder)

@@ -83,6 +83,7 @@ package final class SQLSession {
   @safe @exclusivity(unchecked) var statementStart: Int64 = 0
   /// How many plans were made for the values of an execution, or for their kind.
   package internal(set) var plansForValues = 0
+  var keptKinds = KeptKinds()
   var cachedFormat = TextFormat()
   /// That of the settings when `cachedFormat` was read.
   var cachedMeaning = UInt64.max

@@ -108,7 +108,7 @@ extension SQLSession {
     if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
     plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.constants.count)
     let known = plan.statement.runner
-    var runner: StatementRunner
+    let runner: StatementRunner
     do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
       // Waiting for a table is the same for both.
       guard ["42", "22", "0A"].contains(error.state.rawValue.prefix(2)) else { throw error }
@@ -135,16 +135,17 @@ extension SQLSession {
     // Who has read all of a table meets everybody who writes to it.
     if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }
     guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
+    var ofKind: StatementRunner?
     if plan.fitness == .byKinds {
       // Its second statement may be the same text again, which then keeps a plan of its own.
-      guard runner === known, mayPlanForValues,
-        let own = try kindRunner(ofPattern: plan.statement, beside: runner, .given(values))
-      else { return nil }
-      runner = own
+      guard runner === known, mayPlanForValues else { return nil }
+      ofKind = try kindRunner(ofPattern: plan.statement, beside: runner, .given(values))
+      guard ofKind != nil else { return nil }
     }
     prepared.shared = plan
     sharedPlans.runs += 1
     prepared.plannedSettings = settings.meaning
+    if let ofKind { return (ofKind, values) }
     guard !runner.servesAllValues else { return (runner, values) }
     return (try self.runner(plan.statement, inPlaceOf: runner, .given(values), nil), values)
   }

@@ -105,6 +105,25 @@ import Testing
     #expect(isKept ? count <= 1 : count == 20)
   }
 
+  @Test func aKeyThatHasAnIndexIsAKindOfItsOwn() throws {
+    _ = session.lines(
+      """
+      CREATE INDEX ON t ((made + 1)); ANALYZE t;
+      PREPARE p (int, int, int) AS SELECT name FROM t WHERE made + $1 = $2 AND day > '2024-11-01'::timestamp + $3 * interval '1 s'
+      """)
+    _ = plans(for: "EXECUTE p (2, -1, #)", 0..<70)
+    #expect(plans(for: "EXECUTE p (1, -1, #)", 0..<1) == 1)
+  }
+
+  @Test func aSessionKeepsThoseThatItHasUsedLast() {
+    for number in 0..<66 {
+      _ = session.lines("PREPARE p\(number) (int) AS SELECT name FROM t WHERE $1 IS NULL OR id = $1")
+      _ = plans(for: "EXECUTE p\(number) (#)", 0..<3)
+    }
+    #expect(plans(for: "EXECUTE p# (1)", 2..<66) == 0)
+    #expect(plans(for: "EXECUTE p# (1)", 0..<2) > 0)
+  }
+
   /// More kinds than plans are kept for take turns.
   @Test func plansAreNotMadeInVainAllTheTime() {
     _ = session.lines("PREPARE p (int, int) AS SELECT name FROM t WHERE made > $1 ORDER BY id LIMIT $2")
