@@ -50,9 +50,6 @@ let tests: [SwiftSetting] = [
   .enableUpcomingFeature("ExistentialAny"),
 ]
 
-/// For suites whose time goes into the program and not into models of their own: optimizing them takes longer than it saves.
-let plainTests = tests + [.unsafeFlags(["-Onone"])]
-
 /// Programs link in half the time with the toolchain's own linker. On no target that the library contains: how a program that
 /// embeds it is linked is that program's choice.
 let quickLink: LinkerSetting = .unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux]))
@@ -186,7 +183,7 @@ let package = Package(
       name: "PaxosTests", dependencies: ["Paxos", "Simulation"], exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
       name: "WireTests", dependencies: ["Wire", "Platform", "TestSupport"], exclude: ["Scripts"], swiftSettings: tests),
-    .testTarget(name: "PlatformTests", dependencies: ["Platform", "TestSupport"], swiftSettings: plainTests),
+    .testTarget(name: "PlatformTests", dependencies: ["Platform", "TestSupport"], swiftSettings: tests),
     .testTarget(name: "LogTests", dependencies: ["Log", "Platform", "Encoding", "Simulation"], swiftSettings: tests),
     .testTarget(
       name: "ReplicationTests",
@@ -214,13 +211,13 @@ let package = Package(
         "SQL", "Syntax", "Values", "Transactions", "Commits", "Storage", "Platform", "Encoding", "Simulation",
         "TestSupport", "ValueSamples",
       ],
-      exclude: ["Scripts"], swiftSettings: plainTests),
+      exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
       name: "SynodTests",
       dependencies: [
         "Synod", "Simulation", "Platform", "Encoding", "Log", "Paxos", "Replication", "Transactions", "TestSupport",
       ],
-      exclude: ["Data"], swiftSettings: plainTests),
+      exclude: ["Data"], swiftSettings: tests),
     // Programs in C and Python, over the library as it was built.
     .testTarget(name: "CLibraryTests", exclude: ["Programs"], swiftSettings: tests),
     .testTarget(
@@ -233,17 +230,17 @@ let package = Package(
         .product(name: "NIOHPACK", package: "swift-nio-http2"),
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
       ],
-      exclude: ["Clients"], swiftSettings: plainTests),
-    .testTarget(name: "ShellTests", dependencies: ["Shell", "Synod"], swiftSettings: plainTests),
+      exclude: ["Clients"], swiftSettings: tests),
+    .testTarget(name: "ShellTests", dependencies: ["Shell", "Synod"], swiftSettings: tests),
     .testTarget(
       name: "SubscriptionsTests",
       dependencies: ["Subscriptions", "Server", "Shell", "Synod", "SQL", "Syntax", "Platform", "Values"],
-      swiftSettings: plainTests),
+      swiftSettings: tests),
     .testTarget(
       name: "SimulationTests",
       dependencies: ["Simulation", "Paxos", "Log", "Platform", "Encoding"],
       exclude: ["Scripts"], swiftSettings: tests),
-    .testTarget(name: "CommandTests", dependencies: ["Command"], swiftSettings: plainTests),
+    .testTarget(name: "CommandTests", dependencies: ["Command"], swiftSettings: tests),
     .testTarget(name: "HouseTests", dependencies: ["Synod"], swiftSettings: tests, linkerSettings: [quickLink]),
   ],
   swiftLanguageModes: [.v6]
