@@ -12,6 +12,7 @@ internal import Values
 // 2. Searching goes on where the table is too large for memory, and where the transaction's conflicts depend on what it reads.
 // 3. Where all searches begin with one value of the key's first column, as a tenant's do, only that slice of the table is read.
 //    It is dropped when another is asked for.
+// 4. Rows that fail a plain comparison with constants are not kept.
 
 /// See the head of the file.
 final class HashedLookupSource: RowSource {
@@ -167,6 +168,8 @@ private final class HashedTable: RowSource {
   private let plainKeys: [FrameSlot]
   private let isUnique: Bool
   private let filters: [CompiledExpression]
+  /// What of those is the same for all searches, and cannot fail.
+  private let steadyFilter: CompiledExpression?
   /// The keys' come first.
   private let slots: [FrameSlot]
   private let store: RowStore
@@ -211,6 +214,13 @@ private final class HashedTable: RowSource {
     }
     let first = try early.map { (test) throws(SQLError) in try CompiledExpression(test, asCondition: true) }
     filters = [first, lookup.filter].compactMap(\.self)
+    let late = lookup.plan.filter.flatMap { $0.callsVolatile || $0.hasSubplan ? nil : $0.conjuncts } ?? []
+    let steady = ((early?.conjuncts ?? []) + late).filter {
+      !$0.mayFail && $0.columnsUsed.allSatisfy(scan.columnSlots.contains)
+    }
+    steadyFilter = try TypedExpression.conjunction(steady).map { (test) throws(SQLError) in
+      try CompiledExpression(test, asCondition: true)
+    }
     plainKeys = filters.isEmpty && keys.allSatisfy { $0.column != nil } ? keys.compactMap(\.column) : []
     (self.lookup, self.keys, self.orders, isUnique) = (lookup, keys, orders, path.isPoint)
     store = RowStore(width: slots.count, limitBytes: state.services.workMemoryBytes)
@@ -225,16 +235,22 @@ private final class HashedTable: RowSource {
     defer { whole.close() }
     try whole.open()
     var hashes: [UInt32] = []
-    var left = Int(min(most, Double(HashedNumbers.most)))
+    var read = 0
+    let most = Int(min(most, Double(HashedNumbers.most)))
+    try lookup.begin()
     while try whole.next() {
-      left -= 1
-      guard left > 0 else { return false }
+      read += 1
+      guard read < most else { return false }
+      if let steadyFilter {
+        lookup.arena.reset()
+        guard unsafe try steadyFilter.holds(frame, &lookup.context) else { continue }
+      }
       guard let hash = hash({ frame[slots[$0]] }) else { continue }
       store.append(frame, slots)
       hashes.append(hash)
       guard store.isCheckDue else { continue }
       // The first rows tell what all will take.
-      let sizeBytes = Double(store.usedBytes + 16 * count) * max(1, expected / Double(max(count, 4096)))
+      let sizeBytes = Double(store.usedBytes + 16 * count) * max(1, expected / Double(max(read, 4096)))
       if RowStore.isTooMuch(Int(min(sizeBytes, 1e15)), store.limitBytes) { return false }
     }
     chains = try HashChains(hashes, self)

@@ -21,13 +21,7 @@ struct ChosenKeys {
   let distinct: (ofAll: Double, ofPassing: Double)
 
   init?(_ equal: JoinCluster.EqualityClass, in cluster: JoinCluster, _ planner: Planner) {
-    func sample(_ member: JoinCluster.Member) -> SampledTable? {
-      // Samples are of the present, and EXPLAIN is not to tell of rows that policies hide.
-      guard case .scan(let scan) = cluster.leaves[member.leaf].plan, scan.asOf == nil, scan.guards.isEmpty,
-        let slot = member.column.columnSlot, scan.table.columns.indices.contains(slot - scan.base)
-      else { return nil }
-      return planner.sample(of: scan)
-    }
+    func sample(_ member: JoinCluster.Member) -> SampledTable? { cluster.sampledScan(member).flatMap(planner.sample) }
     guard equal.members.count == 2, let key = equal.members.first(where: { planner.isKey($0.column) }),
       !cluster.leaves[key.leaf].filters.isEmpty, let small = sample(key), small.isWhole,
       let reference = equal.members.first(where: { !planner.isKey($0.column) }), let slot = reference.column.columnSlot,

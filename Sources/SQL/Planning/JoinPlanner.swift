@@ -148,9 +148,11 @@ final class JoinPlanner {
     let assumed =
       chosen?.distinct.ofPassing
       ?? known.members.compactMap { $0.column.withoutRelabel.columnSlot.flatMap { planner.assumedDistinct[$0] } }.min()
+    let referred = assumed == nil ? ReferredKeys(known, in: cluster, bases, planner) : nil
     return JoinOrder.Class(
       known.members.map { member in
         if let assumed { return .init(member.leaf, distinct: assumed) }
+        if let referred, referred.leaf == member.leaf { return .init(member.leaf, distinct: referred.distinct) }
         guard let count = distinctValues(member.column) else {
           return .init(member.leaf, distinct: bases[member.leaf].rows)
         }

@@ -272,6 +272,8 @@ package struct PlannedCommonTable: Sendable {
   package var reads: [FrameSlot] = []
   /// The recursions of which it reads the last round: each makes other rows.
   package var recursions: Set<Int> = []
+  /// See `WantedRows`.
+  var boundedPlaces: [Int] = []
 }
 
 package struct PlannedModification: Sendable {

@@ -70,6 +70,19 @@ extension Planner {
     return .project(rows, join.slots.compactMap { slot in copies[slot].map { (slot, $0) } })
   }
 
+  /// A reader of one that is kept.
+  func read(commonTable id: Int, _ own: [FrameSlot], name: String, filters: [TypedExpression]) -> PlanNode {
+    let rows = rows(ofCommonTable: id)
+    var node = filtered(PlanNode(.common(id, slots: own, name: name), rows: rows, cost: rows / 2), filters)
+    if node.rows > 0, let table = commonTables[id], !table.boundedPlaces.isEmpty {
+      // The table has only what its readers ask of these columns.
+      let bounded = SlotSet(table.boundedPlaces.map { own[$0] })
+      let others = filters.filter { !slots($0).isSubset(of: bounded) }
+      node.rows = max(node.rows, rows / Double(table.references) * selectivity(together: others))
+    }
+    return node
+  }
+
   /// How many rows one has that is kept.
   func rows(ofCommonTable id: Int) -> Double {
     let guess = 1000.0
@@ -98,11 +111,18 @@ extension Planner {
     // It is planned where it is read.
     case .query where inlined(id, []) != nil: break
     case .query(let query):
-      let columns = query.columns.map(\.expression)
+      var (body, columns) = (query.plan, query.columns.map(\.expression))
+      var filters: [TypedExpression] = []
+      if let wanted = wantedRows(ofCommonTable: id) {
+        let base = binder.newSlots(columns.map(\.type))
+        body = .project(body, columns.enumerated().map { (base + $0, $1) })
+        columns = columns.enumerated().map { .column(base + $0, $1.type) }
+        (filters, result.boundedPlaces) = (wanted.conditions(at: base), wanted.places)
+      }
       result.reads = binder.freeSlots(ofCommonTable: id).sorted()
       result.recursions = binder.recursions(around: id)
       let rows = repeatedly(if: !result.reads.isEmpty || !result.recursions.isEmpty) {
-        plan(query.plan, needed: slots(columns))
+        plan(body, needed: slots(columns), filters: filters)
       }
       result.body = .query(rows, columns: columns)
     case .modification(let modification): result.body = .modification(planned(modification))

@@ -40,6 +40,25 @@ extension Planner {
     return expression.with(values)
   }
 
+  /// The same for an OFFSET; with the rows that it is expected to pass over, and the most that it may, where those are known.
+  func withValues(offset: TypedExpression) -> (value: TypedExpression, expected: Int64?, most: Int64?) {
+    func number(_ expression: TypedExpression) -> Int64? {
+      if case .int(let count)? = expression.constantValue { count } else { expression.constantValue.map { _ in 0 } }
+    }
+    if let (choices, kind) = kind, let most = choices.mostSkipped(by: offset, in: kind) {
+      dependsOnValues = true
+      return (offset, number(folded(foreseen(offset))), most)
+    }
+    var known = offset
+    if offset.hasParameter, let values {
+      dependsOnValues = true
+      choices?.note(offset: offset)
+      known = offset.with(values)
+    }
+    let value = folded(withValues(known))
+    return (value, number(value), number(value))
+  }
+
   /// An expression that is computed for each of so many rows. For a few, folding takes longer than it saves.
   func folded(_ expression: TypedExpression, for rows: Double) -> TypedExpression {
     rows > 16 ? folded(expression) : expression

@@ -66,24 +66,25 @@ extension Planner {
     _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, _ ties: [SortKey]?,
     needed: SlotSet, taken: Double? = nil
   ) -> PlanNode {
-    let (count, offset) = (count.map { folded(withValues($0)) }, offset.map { folded(withValues($0)) })
+    let (count, passed) = (count.map { folded(withValues($0)) }, offset.map { withValues(offset: $0) })
+    let (offset, skip) = (passed?.value, Double(passed?.expected ?? 0))
     var expected: Double?
     if case .int(let n)? = count?.constantValue {
-      expected = Double(n)
-      if case .int(let skip)? = offset?.constantValue { expected! += Double(skip) }
+      expected = Double(n) + skip
     } else if count != nil {
       expected = 100
     }
     var inner = needed
     if let ties { inner.formUnion(slots(ties.map(\.expression))) }
     var enough: FirstRows?
-    if case .sort = input, ties == nil, count?.constantValue != nil, offset == nil || offset?.constantValue != nil,
-      count?.constantValue != .null, let expected, 1...1e6 ~= expected
+    if case .sort = input, ties == nil, case .int(let n)? = count?.constantValue,
+      let mostPassed = passed == nil ? 0 : passed?.most, case let most = Double(n) + Double(mostPassed),
+      1...1e6 ~= most
     {
-      enough = FirstRows(groups: [], count: Int(expected))
+      enough = FirstRows(groups: [], count: Int(most))
     }
     var read = expected
-    if count == nil, let taken, case .int(let skip)? = offset?.constantValue { read = taken + Double(max(skip, 0)) }
+    if count == nil, let taken, passed?.expected != nil { read = taken + max(skip, 0) }
     var child = plan(telling(input, enough, filters: []), needed: inner, limit: read)
     // Of a sort only the first rows are wanted. One that goes group by group may have them before it has read all.
     if ties == nil, let count, case .sort(let below, let keys, let saved, let presorted) = child.kind,
@@ -95,15 +96,14 @@ extension Planner {
         .topN(below, keys, saved: saved, count: count, offset: offset), rows: min(expected ?? rows, max(below.rows, 1)),
         startup: cost, cost: cost, order: keys)
     }
-    if let page = page(input, count, offset, needed: inner, limit: expected), ties == nil,
+    if let page = page(input, count, offset, skipped: skip, needed: inner, limit: expected), ties == nil,
       page.cost < child.cost(of: expected ?? 1)
     {
       return page
     }
     let rows = min(child.rows, expected ?? child.rows)
     let fraction = child.rows > 0 ? rows / child.rows : 1
-    let skipped =
-      if case .int(let skip)? = offset?.constantValue, count?.constantValue != nil { Double(max(skip, 0)) } else { 0.0 }
+    let skipped = count?.constantValue != nil ? max(skip, 0) : 0
     return PlanNode(
       .limit(child, count: count, offset: offset, withTies: ties), rows: max(min(rows, 1), rows - skipped),
       startup: child.startup,
@@ -112,9 +112,10 @@ extension Planner {
 
   /// A late page of one table along an index: what OFFSET passes over are entries, and only the page's rows are fetched.
   private func page(
-    _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, needed: SlotSet, limit: Double?
+    _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, skipped: Double, needed: SlotSet,
+    limit: Double?
   ) -> PlanNode? {
-    guard case .int(let skipped)? = offset?.constantValue, skipped >= 100, count != nil, let limit,
+    guard skipped >= 100, count != nil, let limit,
       case .sort(let below, _) = input, let table = below.scannedTable,
       (table.keySlot ?? table.possibleKeySlot).map(needed.contains) != true,
       case let entries = plan(input, needed: [], limit: limit), case .scan(let found) = entries.kind,
@@ -126,7 +127,7 @@ extension Planner {
       .scan(scanPlan(found.scan, path, nil, needed: needed)), rows: entries.rows, cost: entries.cost,
       order: entries.order)
     let passing = entries.cost * min(1, limit / max(entries.rows, 1))
-    let rows = max(0, limit - Double(skipped))
+    let rows = max(0, limit - skipped)
     return PlanNode(
       .limit(scan, count: count, offset: offset, withTies: nil), rows: rows, startup: passing,
       cost: passing + rows * (Cost.fetch + longCost(found.scan, needed)), order: entries.order)

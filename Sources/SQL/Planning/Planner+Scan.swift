@@ -278,7 +278,20 @@ extension Planner {
     -> Double
   {
     let own = path.conditions.filter { part in !predicate.contains { $0.isSame(as: part) } }
-    return fraction(predicate + own.map { part(of: $0, on: keys, scan) }, of: scan)
+    let bounds = own.flatMap { (path.lower == nil ? nil : interval(of: $0)) ?? [part(of: $0, on: keys, scan)] }
+    return fraction(predicate + bounds, of: scan)
+  }
+
+  /// The texts that begin as a pattern does, where it asks more of them: an index gives all that begin with `https://`.
+  private func interval(of condition: TypedExpression) -> [TypedExpression]? {
+    guard case .call(let function, let operands) = condition.node, let test = TextBeginning(function),
+      case .bytes(let pattern)? = operands[1].constantValue, case let prefix = test.bytes(pattern),
+      !prefix.isEmpty, pattern.count > prefix.count + 1
+    else { return nil }
+    let ends = [(Intrinsic.Comparison.greaterOrEqual, prefix), (.less, prefix + [0xff])].compactMap {
+      compared(operands[0], $0, .constant(.bytes($1), .text), at: nil)
+    }
+    return ends.count == 2 ? ends : nil
   }
 
   /// What an OR says of some keys: for `(a, b) IN (…)` an index on a gives the rows with any b.

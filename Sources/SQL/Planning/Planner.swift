@@ -449,8 +449,7 @@ final class Planner {
       if let inlined = inlined(id, slots) {
         return plan(inlined, needed: needed, filters: filters, wanted: wanted, limit: limit)
       }
-      let rows = rows(ofCommonTable: id)
-      return filtered(PlanNode(.common(id, slots: slots, name: name), rows: rows, cost: rows / 2), filters)
+      return read(commonTable: id, slots, name: name, filters: filters)
     case .recursive(let recursive):
       let initial = plan(recursive.initial, needed: slots(recursive.initialColumns))
       let step = repeatedly { plan(recursive.step, needed: slots(recursive.stepColumns)) }

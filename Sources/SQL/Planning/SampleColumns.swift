@@ -68,6 +68,9 @@ struct SampleColumn {
     }
   }
 
+  /// Of integers, dates and times.
+  func rows(within range: ClosedRange<Int64>) -> SampleRows { rows(where: range.contains) }
+
   /// The rows whose value is one of `values`, none of which is null.
   func rows(among values: [Value]) -> SampleRows { rows(among: values.map { Self.number($0, order) }) }
 
@@ -110,7 +113,7 @@ struct SampleColumn {
     return descending ? rows { $0 > end } : rows { $0 < end }
   }
 
-  private func end(of some: SampleRows, isGreatest: Bool) -> Int64? {
+  fileprivate func end(of some: SampleRows, isGreatest: Bool) -> Int64? {
     let values = numbers.indices.lazy.filter((some & present).has).map { numbers[$0] }
     return isGreatest ? values.max() : values.min()
   }
@@ -191,6 +194,7 @@ final class SampleColumns: Sendable {
   private let computed = Mutex<[(key: TypedExpression, column: TableStatistics.Column?)]>([])
   private let cuts = Mutex<[Int: SampleCut]>([:])
   private let trends = Mutex<[SIMD2<Int>: Int]>([:])
+  private let extremes = Mutex<[Int: ClosedRange<Int64>?]>([:])
   private let vectors = Mutex<[(call: TypedExpression, values: [Datum])]>([])
 
   /// What a call that `findsWords` gives for the first `count` rows: to compute that takes longer than most searches. Those of the
@@ -234,6 +238,17 @@ final class SampleColumns: Sendable {
     let trend = column(place, of: table, order, rows).trend(along: column(key, of: table, order, rows))
     trends.withLock { $0[SIMD2(place, key)] = trend }
     return trend
+  }
+
+  /// The least and the greatest value. Only of integers, dates and times.
+  func ends(_ place: Int, of table: TableDescriptor, _ order: ValueOrder, _ rows: [[UInt8]]) -> ClosedRange<Int64>? {
+    if let ends = extremes.withLock({ $0[place] }) { return ends }
+    let column = column(place, of: table, order, rows)
+    let ends = column.end(of: column.present, isGreatest: false).flatMap { least in
+      column.end(of: column.present, isGreatest: true).map { least...$0 }
+    }
+    extremes.withLock { $0[place] = .some(ends) }
+    return ends
   }
 
   func cut(_ place: Int, of table: TableDescriptor, _ rows: [[UInt8]]) -> SampleCut {

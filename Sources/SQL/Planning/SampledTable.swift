@@ -260,6 +260,14 @@ final class SampledTable {
     return sample.columns.column(slot - base, of: table, order, sample.rows)
   }
 
+  /// Whether a condition bounds a column that rises or falls with `key`.
+  func goesAlong(_ condition: TypedExpression, _ key: TypedExpression) -> Bool {
+    guard let (comparison, subject, _) = condition.anyComparison, comparison != .notEqual, canTry(subject),
+      let slot = subject.columnSlot, let keySlot = key.columnSlot
+    else { return false }
+    return sample.columns.trend(slot - base, along: keySlot - base, of: table, sample.rows) != 0
+  }
+
   func canTry(_ predicate: TypedExpression) -> Bool {
     predicate.contains(\.isColumn) && !(isGuarded && predicate.mayTellOfRows) && !predicate.readsSettings
       && !predicate.contains { part in

@@ -13,6 +13,8 @@ struct ValueChoices {
     fileprivate let values: [Datum]
     /// Whether each pattern tells what texts begin with.
     fileprivate let beginnings: [Bool]
+    /// The most rows that each OFFSET passes over: 0, 16, 64, 256 and so on.
+    fileprivate let skipped: [Int64]
   }
   private static let mostExpressions = 24
   private static let mostSizeBytes = 128
@@ -21,7 +23,10 @@ struct ValueChoices {
   private var parameters: [(number: Int, type: SQLType)] = []
   private var expressions: [TypedExpression] = []
   private var patterns: [Pattern] = []
-  private var hasTooMany: Bool { max(expressions.count + patterns.count, parameters.count / 4) > Self.mostExpressions }
+  private var offsets: [TypedExpression] = []
+  private var hasTooMany: Bool {
+    max(expressions.count + patterns.count + offsets.count, parameters.count / 4) > Self.mostExpressions
+  }
 
   // MARK: Finding them
 
@@ -29,6 +34,13 @@ struct ValueChoices {
   mutating func note(_ expression: TypedExpression) {
     noteParameters(expression)
     note(expression, isWhole: true)
+  }
+
+  /// Pages follow one another, and seldom repeat: of an OFFSET only the size counts.
+  mutating func note(offset: TypedExpression) {
+    guard offset.isOfParameters else { return note(offset) }
+    noteParameters(offset)
+    if !hasTooMany, !offsets.has(offset) { offsets.append(offset) }
   }
 
   private mutating func noteParameters(_ part: TypedExpression) {
@@ -95,7 +107,22 @@ struct ValueChoices {
     let beginnings = patterns.map { pattern in
       if case .bytes(let bytes)? = value(pattern.text) { !pattern.test.bytes(bytes).isEmpty } else { false }
     }
-    return Kind(nulls: parameters.map { given.isNull($0.number) }, values: values, beginnings: beginnings)
+    var skipped: [Int64] = []
+    for offset in offsets {
+      switch value(offset) {
+      case .null?, .int(0)?: skipped.append(0)
+      case .int(let count)? where 1...1 << 40 ~= count:
+        skipped.append(max(16, 1 << ((Int64.bitWidth + 1 - (count - 1).leadingZeroBitCount) & ~1)))
+      default: return nil
+      }
+    }
+    let nulls = parameters.map { given.isNull($0.number) }
+    return Kind(nulls: nulls, values: values, beginnings: beginnings, skipped: skipped)
+  }
+
+  /// The most rows that an OFFSET passes over in the executions of a kind.
+  func mostSkipped(by offset: TypedExpression, in kind: Kind) -> Int64? {
+    offsets.firstIndex(where: offset.isSame).map { kind.skipped[$0] }
   }
 
   /// The parameters with their values, for estimates.

@@ -7,7 +7,7 @@ internal import Values
 //   UPDATE t SET n = n + 5 WHERE id = 7 LIMIT 1    ─▶    UPDATE t SET n = n + $1 WHERE id = $2 LIMIT 1,  int4 5, int4 7
 //
 // Only constants are taken out that mean the same as parameters: those that are stored, added to a column, or compared with
-// one in WHERE or ON, also those of queries within. Elsewhere it may matter that two expressions are the same, as to
+// one or its members in WHERE or ON, also those of queries within. Elsewhere it may matter that two expressions are the same, as to
 // GROUP BY. A number has the type that its digits give it; a string gets its type as a parameter does. Lists are filled up, so that
 // those of similar lengths have one pattern, whose plan knows about how long they are.
 
@@ -181,7 +181,7 @@ struct StatementPattern {
         like.pattern = constant(like.pattern)
         changed.kind = .like(like)
       case .inList(let column, let list, false):
-        guard case .column = column.kind else { break }
+        guard column.isColumnOrMember else { break }
         changed.kind = .inList(column, alternatives(list), negated: false)
       case .quantified(var any) where any.quantifier == .any && any.comparison == .op(.init(symbol: "=")):
         guard case .column = any.left.kind, case .array(let array) = any.source, case .array(let list) = array.kind,
@@ -243,11 +243,21 @@ extension Syntax.Expression {
     }
   }
 
-  /// Whether it is a column, perhaps cast or in one case.
+  /// Whether it is a column or a member of one that a constant names, perhaps cast or in one case.
   fileprivate var isOfColumn: Bool {
     var inner = self
     if case .function(let call) = kind, call.changesCase { inner = call.arguments[0].value }
     if case .cast(let operand, _, _) = inner.kind { inner = operand }
+    return inner.isColumnOrMember
+  }
+
+  fileprivate var isColumnOrMember: Bool {
+    var inner = self
+    while case .binary(let sign, let whole, let name) = inner.kind, name.isLiteral,
+      ["->", "->>", "#>", "#>>"].contains(sign.symbol)
+    {
+      inner = whole
+    }
     if case .column = inner.kind { return true } else { return false }
   }
 }

@@ -37,6 +37,38 @@ import Testing
     #expect(rows > 0 && estimate <= 3.5 * rows && rows <= 3.5 * estimate, "\(query): \(estimate) for \(rows)")
   }
 
+  /// Of a calendar of 110 years, three have sales.
+  @Test(arguments: [
+    "", "PARTITION BY HASH (id); CREATE TABLE s0 PARTITION OF sale FOR VALUES WITH (MODULUS 1, REMAINDER 0)",
+  ])
+  func calendarsAreLongerThanWhatRefersToThem(_ division: String) throws {
+    _ = session.lines(
+      """
+      CREATE TABLE calendar (id int PRIMARY KEY, day date UNIQUE, year int, month int, weekday int);
+      INSERT INTO calendar SELECT i, d, extract(year FROM d), extract(month FROM d), i % 7
+      FROM generate_series(1, 40000) i, LATERAL (SELECT date '1950-01-01' + i) x (d);
+      CREATE TABLE sale (id int, sold int, day date) \(division);
+      INSERT INTO sale SELECT n, id, day FROM calendar, generate_series(1, 8) n WHERE year BETWEEN 2023 AND 2025;
+      ANALYZE calendar, sale; SET app.day = '2024-02-03'
+      """)
+    for join in ["c.id = s.sold", "c.day = s.day"] {
+      for condition in [
+        "year = 2024", "year IN (2023, 2025)", "weekday = 3", "month < 4", "year >= 2024", "c.day = '2024-02-03'",
+      ] {
+        try expectNear("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE \(condition)")
+      }
+      try expectNear("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE year = (SELECT 2023 + n FROM one)")
+      try expectNear("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE weekday = (SELECT n FROM one)")
+      #expect(try estimate("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE year = 1980") < 200)
+    }
+  }
+
+  @Test(arguments: [("LIKE 'User%77'", false), ("~ '^User.*77$'", false), ("LIKE 'User77%7'", true)])
+  func anIndexGivesAllThatBeginsAsAPatternDoes(_ pattern: String, _ isIndexed: Bool) {
+    let plan = session.lines("CREATE INDEX by_mail ON t (mail); EXPLAIN SELECT * FROM t WHERE mail \(pattern)")
+    #expect(plan.contains { $0.contains("by_mail") } == isIndexed, "\(plan)")
+  }
+
   @Test func conditions() throws {
     for condition in [
       "region = current_setting('app.region')::int", "region <> mine()", "region = (SELECT mine())",

@@ -60,6 +60,18 @@ import Testing
     }
   }
 
+  @Test(arguments: [
+    ("c < 100", 400), ("c < $1 AND d <> k", 400), ("c < 100 AND random() < 2", 1401), ("c + 0 < 100", 1401),
+  ])
+  func rowsThatNoSearchWouldGiveAreNotKept(_ condition: String, _ count: Int) {
+    _ = session.lines("PREPARE q (int) AS SELECT (SELECT note FROM t WHERE id = k AND \(condition)) FROM \(asking)")
+    #expect(session.lines("EXPLAIN ANALYZE EXECUTE q (100)").contains { $0.hasSuffix("Hashed Rows: \(count)") })
+    let bounds = [100, 300, 100, 7]
+    let hashed = bounds.map { session.lines("EXECUTE q (\($0))") }
+    _ = session.lines("SET enable_memoize = off")
+    #expect(hashed[0].count == 1501 && hashed == bounds.map { session.lines("EXECUTE q (\($0))") })
+  }
+
   @Test(arguments: ["id", "indexed", "plain"])
   func oneTenantsRowsAreEnough(_ column: String) {
     _ = session.lines(

@@ -49,6 +49,8 @@ import Testing
     ("(text) AS SELECT id FROM t WHERE name ~ ('^' || $1)", "'n77#'"),
     ("(text, int) AS SELECT name FROM t WHERE state = $1 AND id % 1000 = $2", "'open', 1 + #"),
     ("(text, int) AS SELECT id FROM t ORDER BY CASE $1 WHEN 'made' THEN made END LIMIT $2", "'made', 3"),
+    ("(int, int) AS SELECT id FROM t WHERE made > $1 ORDER BY id LIMIT 1 OFFSET $2", "7990, 70 + #"),
+    ("(int, int) AS SELECT id FROM t WHERE made > $1 ORDER BY id LIMIT 5 OFFSET $2 * 5", "7990, 60 + #"),
   ])
   func likeValuesAreNotPlannedFor(_ statement: String, _ values: String) {
     _ = session.lines("PREPARE p \(statement)")
@@ -90,6 +92,19 @@ import Testing
     for _ in 0..<5 { #expect(try tested(by: "EXECUTE p (NULL)") < 50) }
     _ = session.lines("SET plan_cache_mode = force_generic_plan")
     #expect(plans(for: "EXECUTE p (#)", 1..<6) == 0)
+  }
+
+  /// A scan of several owners reads of each no more rows than a page of the kind may need.
+  @Test func everyPageIsThatOfItsOffset() {
+    let page =
+      "SELECT id FROM t WHERE ($2 IS NULL OR made = $2) AND owner IN (0, 1, 3) ORDER BY made DESC LIMIT 2 OFFSET $1"
+    _ = session.lines("CREATE INDEX ON t (owner, made); PREPARE p (int, int) AS \(page)")
+    for offset in ((0...70).map(String.init) + ["255", "256", "257", "NULL", "-1", "2147483647"]).flatMap({ [$0, $0] })
+    {
+      let written = page.replacing("$1", with: offset).replacing("$2", with: "NULL::int")
+      #expect(session.lines("EXECUTE p (\(offset), NULL)") == session.lines(written), "\(offset)")
+    }
+    #expect(plans(for: "EXECUTE p (#, NULL)", 20..<60) <= 2)
   }
 
   /// Each label is one row of its table, and one of them has nearly all of the others.

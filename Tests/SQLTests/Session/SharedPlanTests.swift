@@ -38,6 +38,7 @@ import Testing
     "SELECT id FROM t WHERE id = # UNION SELECT id FROM t WHERE id = # AND v = ? ORDER BY 1",
     "SELECT EXISTS (SELECT FROM t WHERE id = # AND v = ?), (SELECT v FROM t WHERE id = #)",
     "SELECT * FROM t a LEFT JOIN t b ON b.id = a.id + 1 AND b.v >= ? WHERE a.id = #",
+    "SELECT * FROM t WHERE id = # AND v ->> 'a' = ?", "SELECT * FROM t WHERE id = # AND v -> 'a' IN (?, ?)",
     "SELECT v > ? AS is FROM t WHERE id = # GROUP BY ROLLUP (v > ?), v ORDER BY 1",
   ]
   private static let changes = [
@@ -224,6 +225,20 @@ import Testing
         #expect(session.lines("SELECT a FROM t WHERE \(parts.joined(separator: " AND "))") == ["a", "5"])
       }
     }
+  }
+
+  @Test(arguments: ["doc ->> 'name' = 'n#'", "doc -> 'in' -> 0 = '#'", "doc ->> 'name' IN ('n#', 'm#')"])
+  func membersCountAsColumns(_ condition: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE TABLE t AS SELECT i AS id, jsonb_build_object('name', 'n' || i, 'in', ARRAY[i]) doc FROM generate_series(1, 500) i;
+      CREATE INDEX ON t ((doc ->> 'name')); CREATE INDEX ON t ((doc -> 'in' -> 0)); ANALYZE t
+      """)
+    for id in 1...6 {
+      #expect(session.lines("SELECT id FROM t WHERE " + condition.replacing("#", with: "\(id)")) == ["id", "\(id)"])
+    }
+    #expect(session.sharedPlanRuns == 5)
   }
 
   @Test func partitionsAreChosenByEachStatementsConstants() throws {
