@@ -17,7 +17,7 @@ import Testing
       "--only",
       "TPC-B, serializable", "--only", "group by", "--only", "COPY", "--only", "write-skew", "--only", "replicated",
       "--only", "costs", "--only", "coordination", "--only", "changes", "--only", "lasting", "--only",
-      "one client program", "--synod",
+      "one client program", "--only", "wholesaler, serializable", "--synod",
       Synod.executable.path, "--directory",
       scratch.path, "--output", scratch.path + "/results",
     ]

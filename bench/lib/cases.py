@@ -12,6 +12,7 @@ import machine
 import mapper
 import sharing
 import turn
+import wholesale
 
 LEVELS = {"rc": "read committed", "rr": "repeatable read", "ser": "serializable"}
 SEED = 20260117
@@ -436,6 +437,12 @@ def served(options):
                 "served", f"TPC-B, {LEVELS[level]}, served", counted(clients, "client"), clients, SQL,
                 lambda world, system, clients=clients, level=level: pgbench(world, system, ["-b", "tpcb-like"], clients, level),
                 f"pgbench -b tpcb-like -M prepared -s {options.scale} --max-tries=0"))
+    for level in ("rc", "ser"):
+        for clients in options.clients[:3]:
+            cases.append(Case(
+                "wholesale", f"Orders of a wholesaler, {LEVELS[level]}, served", counted(clients, "client"), clients, SQL,
+                lambda world, system, clients=clients, level=level: ordered(world, system, clients, level),
+                "the shape of TPC-C, by pgbench -M prepared: lib/wholesale.py"))
     cases.append(Case(
         "served", "COPY of rows with a primary key, served", "one transaction", 1, SQL, copy, "psql \\copy of a CSV file"))
     for position, name in enumerate(QUERIES):
@@ -518,6 +525,23 @@ def shared(world, system, name: str) -> dict:
     with open(path, "w") as file:
         file.write(sharing.SCRIPTS[name])
     return pgbench(world, system, ["-f", path], 8, what="sharing", make=lambda server: psql(server, sharing.SCHEMA))
+
+
+def ordered(world, system, clients: int, level: str) -> dict:
+    """The wholesaler's transactions, each with its share; then the books must be right."""
+    script = [f"--define={name}={count}" for name, count in wholesale.sizes(world.options.rows).items()]
+    for place, (share, text) in enumerate(wholesale.SCRIPTS.values()):
+        path = os.path.join(world.work, f"wholesale-{place}.sql")
+        with open(path, "w") as file:
+            file.write(text)
+        script += ["-f", f"{path}@{share}"]
+    figures = pgbench(
+        world, system, script, clients, level, what="wholesale", longer=wholesale.LONGER,
+        make=lambda server: psql(server, *wholesale.schema(world.options.rows)))
+    broken = psql(world.server(system), "\\pset tuples_only", wholesale.BROKEN).strip()
+    if broken:
+        raise RuntimeError(f"it does not hold that {broken}")
+    return figures
 
 
 def mapped(world, system, names, clients=1):

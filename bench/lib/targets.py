@@ -122,6 +122,8 @@ TARGETS = [
     *each("TPC-B at read committed", "TPC-B, read committed, served", "postgresql", {1: 1.5, 8: 1.5, 32: 1.5, 128: 1.5}),
     *each("TPC-B at serializable", "TPC-B, serializable, served", "postgresql", {1: 1.5, 8: 2, 32: 4, 128: 4}),
     ("TPC-B, 8 clients: retries at serializable ÷ at repeatable read", AT_MOST, 1.2, retries),
+    *(target for level in ("read committed", "serializable")
+      for target in each(f"a wholesaler's orders at {level}", f"Orders of a wholesaler, {level}, served", "postgresql", {1: 1, 8: 1, 32: 1})),
     *each("select by key", SELECT, "postgresql", {1: 1.2, 8: 1.5, 32: 2, 128: 2}),
     *each("select by key, as text", "SELECT by primary key as text with constants, served", "postgresql", {1: 1, 8: 1, 32: 1}),
     *each("TPC-B, as text", "TPC-B as text with constants, served", "postgresql", {1: 1, 8: 1, 32: 1}),
