@@ -141,11 +141,23 @@ package struct JoinOrder {
     var best = 1.0
     for key in relations[relation].keys {
       let others = key.reduce(set & ~bit(relation)) { $0 & classes[$1].relations }
-      guard others != 0 else { continue }
+      guard others != 0, !yields(relation, key, to: others) else { continue }
       let combinations = key.reduce(1.0) { $0 * classes[$1].distinct(relation) }
       best = max(best, combinations / max(relations[relation].total, 1))
     }
     return best
+  }
+
+  /// Where all have the same key, as a sale and its return do, the joins are one fewer than the keys. The smallest table's does not
+  /// count.
+  private func yields(_ relation: Int, _ key: [Int], to others: RelationSet) -> Bool {
+    var yields = true
+    forEach(others) { other in
+      yields =
+        yields && (relations[relation].total, relation) < (relations[other].total, other)
+        && relations[other].keys.contains { $0.count == key.count && $0.allSatisfy(key.contains) }
+    }
+    return yields
   }
 
   private func forEach(_ set: RelationSet, _ body: (Int) -> Void) {

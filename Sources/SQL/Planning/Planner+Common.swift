@@ -111,23 +111,34 @@ extension Planner {
     // It is planned where it is read.
     case .query where inlined(id, []) != nil: break
     case .query(let query):
-      var (body, columns) = (query.plan, query.columns.map(\.expression))
-      var filters: [TypedExpression] = []
-      if let wanted = wantedRows(ofCommonTable: id) {
-        let base = binder.newSlots(columns.map(\.type))
-        body = .project(body, columns.enumerated().map { (base + $0, $1) })
-        columns = columns.enumerated().map { .column(base + $0, $1.type) }
-        (filters, result.boundedPlaces) = (wanted.conditions(at: base), wanted.places)
-      }
       result.reads = binder.freeSlots(ofCommonTable: id).sorted()
       result.recursions = binder.recursions(around: id)
-      let rows = repeatedly(if: !result.reads.isEmpty || !result.recursions.isEmpty) {
-        plan(body, needed: slots(columns), filters: filters)
+      let isRepeated = !result.reads.isEmpty || !result.recursions.isEmpty
+      let columns = query.columns.map(\.expression)
+      let all = repeatedly(if: isRepeated) { plan(query.plan, needed: slots(columns)) }
+      result.body = .query(all, columns: columns)
+      guard all.cost > Cost.leastRows, let wanted = wantedRows(ofCommonTable: id) else { break }
+      let base = binder.newSlots(columns.map(\.type))
+      let named = LogicalPlan.project(query.plan, columns.enumerated().map { (base + $0, $1) })
+      let some = repeatedly(if: isRepeated) {
+        plan(named, needed: SlotSet(base..<base + columns.count), filters: wanted.conditions(at: base))
       }
-      result.body = .query(rows, columns: columns)
+      // Costs count too little for grouping, and for tests.
+      guard some.passedRows < all.passedRows / 2, some.cost < 1.5 * all.cost else { break }
+      result.body = .query(some, columns: columns.enumerated().map { .column(base + $0, $1.type) })
+      result.boundedPlaces = wanted.places
     case .modification(let modification): result.body = .modification(planned(modification))
     }
     commonTables[id] = result
     return result
+  }
+}
+
+extension PlanNode {
+  /// What its operators give, all together.
+  fileprivate var passedRows: Double {
+    var sum = 0.0
+    visit { sum += $0.rows }
+    return sum
   }
 }

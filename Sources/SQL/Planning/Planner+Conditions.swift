@@ -40,7 +40,8 @@ extension Planner {
     return expression.with(values)
   }
 
-  /// The same for an OFFSET; with the rows that it is expected to pass over, and the most that it may, where those are known.
+  /// An OFFSET as it is run, the rows that it is expected to pass over, and the most that it may, where those are known. In a plan
+  /// for a kind of values it keeps its parameters.
   func withValues(offset: TypedExpression) -> (value: TypedExpression, expected: Int64?, most: Int64?) {
     func number(_ expression: TypedExpression) -> Int64? {
       if case .int(let count)? = expression.constantValue { count } else { expression.constantValue.map { _ in 0 } }

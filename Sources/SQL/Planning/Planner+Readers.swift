@@ -6,40 +6,37 @@ internal import Values
 //   WITH yearly AS (SELECT shop, year, sum(amount) … GROUP BY 1, 2)
 //   SELECT … FROM yearly a JOIN yearly b USING (shop) WHERE a.year = 2025 AND b.year = 2024
 //
-// The table is computed once, for `year = 2025 OR year = 2024`.
+// The table is computed once, for `year IN (2025, 2024)`.
 //
 // 1. Only comparisons with constants and parameters count. They fail of nulls, so they count behind outer joins, too.
-// 2. People count on such a table to be computed by itself: no expression that might fail is computed for more rows than before.
+// 2. People count on such a table to be computed by itself. So the column must not come of what might fail, and the table must have
+//    no join with a condition that might: in another order of joins that would meet other rows.
 
 /// The rows of a table of WITH that any reader has a use for.
 struct WantedRows {
-  /// The columns that all readers bound.
-  private(set) var places: [Int] = []
-  /// For each of those: what its different readers ask, over slot 0.
-  fileprivate var arms: [[TypedExpression]] = []
+  /// For each column that all readers bound, a condition over slot 0.
+  fileprivate var bounds: [(place: Int, condition: TypedExpression)] = []
+
+  var places: [Int] { bounds.map(\.place) }
 
   /// With the table's columns from `base` on.
   func conditions(at base: FrameSlot) -> [TypedExpression] {
-    zip(places, arms).flatMap { place, arms in
-      (arms.count == 1 ? arms[0] : TypedExpression(.or(arms), .bool)).shifted(by: base + place).conjuncts
-    }
-  }
-
-  fileprivate mutating func add(_ place: Int, _ asked: [TypedExpression]) {
-    places.append(place)
-    arms.append(asked.reduce(into: []) { if !$0.has($1) { $0.append($1) } })
+    bounds.flatMap { $0.condition.shifted(by: base + $0.place).conjuncts }
   }
 }
 
 extension Planner {
   private typealias Reader = (slots: [FrameSlot], conditions: [TypedExpression])
+  private enum Origin { case stored, partOfTime }
   private static let mostReaders = 16
+  /// For each, the whole statement is looked through.
+  private static let mostCommonTables = 64
 
   /// Nil where it is all of them, as far as is known.
   func wantedRows(ofCommonTable id: Int) -> WantedRows? {
     let table = binder.commonTables[id]
     guard let statement = query, table.materialized == nil, 2...Self.mostReaders ~= table.references,
-      binder.commonTables.count <= 64, case .query(let own) = table.body, isPure(own)
+      binder.commonTables.count <= Self.mostCommonTables, case .query(let own) = table.body, isPure(own)
     else { return nil }
     var trees = [statement.plan] + binder.subqueries.map(\.query.plan)
     for other in binder.commonTables {
@@ -56,11 +53,29 @@ extension Planner {
       let asked = readers.compactMap { slots, conditions in
         TypedExpression.conjunction(conditions.filter { $0.boundedSlot == slots[place] })?.shifted(by: -slots[place])
       }
-      if asked.count == readers.count, mayBeAskedEarly(own.columns[place].expression, in: own.plan) {
-        wanted.add(place, asked)
+      guard asked.count == readers.count, let origin = origin(of: own.columns[place].expression, in: own.plan) else {
+        continue
+      }
+      let arms = asked.reduce(into: [TypedExpression]()) { if !$0.has($1) { $0.append($1) } }
+      let condition = arms.count == 1 ? arms[0] : .list(of: arms) ?? TypedExpression(.or(arms), .bool)
+      // Each comparison would compute the part anew, which takes longer than to group a row.
+      if origin == .stored || condition.boundedSlot != nil { wanted.bounds.append((place, condition)) }
+    }
+    return wanted.bounds.isEmpty || mayFailInAnotherOrder(own.plan) ? nil : wanted
+  }
+
+  private func mayFailInAnotherOrder(_ rows: LogicalPlan) -> Bool {
+    var (joins, conditions) = (false, [TypedExpression]())
+    rows.forEachNode { node in
+      switch node {
+      case .join(_, _, _, let condition): (joins, conditions) = (true, conditions + (condition?.conjuncts ?? []))
+      case .filter(_, let condition):
+        (joins, conditions) = (joins || condition.hasSubplan, conditions + condition.conjuncts)
+      default: break
       }
     }
-    return wanted.places.isEmpty ? nil : wanted
+    return joins
+      && conditions.contains { $0.contains { !$0.onlyCompares && $0.contains(\.isColumn) && $0.mayNeedGuard } }
   }
 
   /// False where the tree is too deep to tell.
@@ -86,8 +101,8 @@ extension Planner {
     }
   }
 
-  /// Whether a value of `rows` comes from their tables' columns in ways that do not fail.
-  private func mayBeAskedEarly(_ value: TypedExpression, in rows: LogicalPlan) -> Bool {
+  /// Nil unless a value of `rows` comes from their tables' columns in ways that do not fail.
+  private func origin(of value: TypedExpression, in rows: LogicalPlan) -> Origin? {
     var (stored, made) = (SlotSet(), [FrameSlot: [TypedExpression]]())
     rows.forEachNode { node in
       switch node {
@@ -101,34 +116,60 @@ extension Planner {
       default: break
       }
     }
-    var (open, seen) = ([value], SlotSet())
+    var (open, seen, origin) = ([value], SlotSet(), Origin.stored)
     while let next = open.popLast() {
-      guard !next.contains({ !$0.isLeakproofStep && !$0.takesPartOfDay }) else { return false }
+      guard !next.contains({ !$0.isLeakproofStep && !$0.takesPartOfTime }) else { return nil }
+      if next.mayFail { origin = .partOfTime }
       for slot in next.columnsUsed where !stored.contains(slot) && !seen.contains(slot) {
-        guard let origins = made[slot] else { return false }
+        guard let sources = made[slot] else { return nil }
         seen.insert(slot)
-        open += origins
+        open += sources
       }
     }
-    return true
+    return origin
   }
 }
 
 extension TypedExpression {
   /// The column that it compares with what reads no row.
   fileprivate var boundedSlot: FrameSlot? {
-    guard !mayFail, columnsUsed.count == 1 else { return nil }
+    guard columnsUsed.count == 1, !contains({ !$0.isLeakproofStep && !$0.widensParameter }) else { return nil }
     switch node {
-    case .inList(let subject, let list, _, false) where list.count <= 100: return subject.withoutRelabel.columnSlot
-    case .quantified(let subject, _, _, false): return subject.withoutRelabel.columnSlot
+    case .inList(let subject, _, _, false), .quantified(let subject, _, _, false):
+      return subject.withoutRelabel.columnSlot
     default: return comparison.flatMap { $0.1.withoutRelabel.columnSlot ?? $0.2.withoutRelabel.columnSlot }
     }
   }
 
-  /// Whether this step gives the year, month or day of a time, as reports group by. Only a wrong unit makes that fail.
-  fileprivate var takesPartOfDay: Bool {
+  private var widensParameter: Bool {
+    guard case .cast(let operand, .function) = node, operand.isBareParameter else { return false }
+    return [.int2, .int4, .int8].contains(operand.type.id) && [.numeric, .float8].contains(type.id)
+      && type == SQLType(type.id)
+  }
+
+  /// An OR of equalities and lists as one list; nil unless all compare the same in the same way.
+  fileprivate static func list(of arms: [TypedExpression]) -> TypedExpression? {
+    var found: (subject: TypedExpression, equal: ScalarFunction)?
+    var values: [TypedExpression] = []
+    for arm in arms {
+      let own: (subject: TypedExpression, equal: ScalarFunction)
+      switch arm.node {
+      case .inList(let subject, let list, let equal, false): (own, values) = ((subject, equal), values + list)
+      case .call(let equal, let sides) where arm.comparison?.0 == .equal:
+        (own, values) = ((sides[0], equal), values + [sides[1]])
+      default: return nil
+      }
+      if let found, found.equal !== own.equal || !found.subject.isSame(as: own.subject) { return nil }
+      found = own
+    }
+    return found.map { TypedExpression(.inList($0.subject, values, comparison: $0.equal, negated: false), .bool) }
+  }
+
+  /// Whether this step gives a year, a month, an hour or the like, as reports group by. Only a wrong unit, or a date hundreds of
+  /// thousands of years off, makes that fail.
+  fileprivate var takesPartOfTime: Bool {
     switch node {
-    case .cast(let time, .function): type.id == .date && time.type.id.isDay
+    case .cast(let time, .function): type.id.isDay && time.type.id.isDay
     case .call(let function, let operands):
       function.routine == 0 && ["extract", "date_part", "date_trunc"].contains(function.name) && operands.count == 2
         && operands[0].constantValue != nil && operands[1].type.id.isDay

@@ -66,8 +66,9 @@ extension Planner {
     _ input: LogicalPlan, _ count: TypedExpression?, _ offset: TypedExpression?, _ ties: [SortKey]?,
     needed: SlotSet, taken: Double? = nil
   ) -> PlanNode {
-    let (count, passed) = (count.map { folded(withValues($0)) }, offset.map { withValues(offset: $0) })
-    let (offset, skip) = (passed?.value, Double(passed?.expected ?? 0))
+    let (count, known) = (count.map { folded(withValues($0)) }, offset.map { withValues(offset: $0) })
+    let (offset, skip) = (known?.value, Double(known?.expected ?? 0))
+    let mostSkipped = if let known { known.most.map(Double.init) ?? .infinity } else { 0.0 }
     var expected: Double?
     if case .int(let n)? = count?.constantValue {
       expected = Double(n) + skip
@@ -78,13 +79,13 @@ extension Planner {
     if let ties { inner.formUnion(slots(ties.map(\.expression))) }
     var enough: FirstRows?
     if case .sort = input, ties == nil, case .int(let n)? = count?.constantValue,
-      let mostPassed = passed == nil ? 0 : passed?.most, case let most = Double(n) + Double(mostPassed),
+      case let most = Double(n) + mostSkipped,
       1...1e6 ~= most
     {
       enough = FirstRows(groups: [], count: Int(most))
     }
     var read = expected
-    if count == nil, let taken, passed?.expected != nil { read = taken + max(skip, 0) }
+    if count == nil, let taken, known?.expected != nil { read = taken + max(skip, 0) }
     var child = plan(telling(input, enough, filters: []), needed: inner, limit: read)
     // Of a sort only the first rows are wanted. One that goes group by group may have them before it has read all.
     if ties == nil, let count, case .sort(let below, let keys, let saved, let presorted) = child.kind,

@@ -16,26 +16,40 @@ struct ReferredKeys {
 
   /// - Parameter bases: the relations under their own conditions.
   init?(_ equal: JoinCluster.EqualityClass, in cluster: JoinCluster, _ bases: [PlanNode], _ planner: Planner) {
-    guard
-      let key = equal.members.first(where: { !cluster.leaves[$0.leaf].filters.isEmpty && planner.isKey($0.column) }),
-      let scan = cluster.sampledScan(key), case let total = planner.rows(of: scan),
-      case let others = equal.members.filter({ $0.leaf != key.leaf }),
-      let referred = others.map({ planner.distinctValues($0.column) ?? total }).max(),
-      referred < total * Self.widestShare,
-      case let ends = others.compactMap({ other in
-        cluster.sampledScan(other).flatMap { planner.ends(of: other.column, in: $0, like: key.column) }
-      }), ends.count == others.count, let stretch = ClosedRange(around: ends),
-      let sample = planner.sample(of: scan), sample.count >= SampledTable.leastRows,
-      let within = sample.column(key.column)?.rows(within: stretch),
-      case let share = max(Double(within.rowCount) / Double(sample.count), referred / total), share < Self.widestShare
+    let key = equal.members.first { !cluster.leaves[$0.leaf].filters.isEmpty && planner.isKey($0.column) }
+    guard let key, let scan = cluster.sampledScan(key) else { return nil }
+    let (total, others) = (planner.rows(of: scan), equal.members.filter { $0.leaf != key.leaf })
+    let referred = others.map { planner.distinctValues($0.column) ?? total }.max() ?? total
+    guard referred < total * Self.widestShare else { return nil }
+
+    let ends = others.compactMap { other in
+      cluster.sampledScan(other).flatMap { planner.ends(of: other.column, in: $0, like: key.column) }
+    }
+    guard ends.count == others.count, let stretch = ClosedRange(around: ends), let sample = planner.sample(of: scan),
+      sample.count >= SampledTable.leastRows, let within = sample.column(key.column)?.rows(within: stretch)
     else { return nil }
-    let (chosen, _, untried) = sample.hits(cluster.leaves[key.leaf].filters.map(planner.foreseen))
-    let (all, inside) = (Double(chosen.rowCount), Double((chosen & within).rowCount))
-    var part = all > 2 ? inside / all : (inside + 1) / (all + 1)
-    // `day BETWEEN $1 AND $2` names a stretch, too; `weekday = $1` does not.
-    if untried.contains(where: { sample.goesAlong($0, key.column) }) { part = 1 }
+    let share = max(Double(within.rowCount) / Double(sample.count), referred / total)
+    guard share < Self.widestShare else { return nil }
+
+    let filters = cluster.leaves[key.leaf].filters.map(planner.foreseen)
+    let part = max(share, Self.part(chosenBy: filters, within: within, of: sample, key.column))
     leaf = key.leaf
-    distinct = min(total, max(total * share / max(part, share), bases[key.leaf].rows))
+    // Even if all keys of the stretch are chosen, they have no more than all partners.
+    distinct = min(total, max(total * share / part, bases[key.leaf].rows))
+  }
+
+  /// How many of the rows that conditions choose lie in the stretch, as a fraction.
+  private static func part(
+    chosenBy filters: [TypedExpression], within: SampleRows, of sample: SampledTable, _ key: TypedExpression
+  ) -> Double {
+    let (chosen, tried, untried) = sample.hits(filters)
+    let bounds = tried.filter { $0.anyComparison?.0.isLowerBound != nil }
+    if within != .zero, bounds.contains(where: { sample.hits([$0]).rows & within == .zero }) { return 0 }
+    // `day BETWEEN $1 AND $2` names days that lie together; `weekday = $1` does not.
+    if untried.contains(where: { sample.goesAlong($0, key) }) { return 1 }
+    // Beside next to no evidence, the assumption counts as one row.
+    let assumed = chosen.rowCount <= 2 ? 1 : 0
+    return Double((chosen & within).rowCount + assumed) / Double(chosen.rowCount + assumed)
   }
 }
 

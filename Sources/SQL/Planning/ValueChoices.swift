@@ -112,7 +112,9 @@ struct ValueChoices {
       switch value(offset) {
       case .null?, .int(0)?: skipped.append(0)
       case .int(let count)? where 1...1 << 40 ~= count:
-        skipped.append(max(16, 1 << ((Int64.bitWidth + 1 - (count - 1).leadingZeroBitCount) & ~1)))
+        var most: Int64 = 16
+        while most < count { most *= 4 }
+        skipped.append(most)
       default: return nil
       }
     }

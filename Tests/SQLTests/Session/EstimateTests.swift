@@ -59,7 +59,9 @@ import Testing
       }
       try expectNear("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE year = (SELECT 2023 + n FROM one)")
       try expectNear("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE weekday = (SELECT n FROM one)")
-      #expect(try estimate("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE year = 1980") < 200)
+      for condition in ["year = 1980", "c.day BETWEEN '2026-03-01' AND '2026-04-30'"] {
+        #expect(try estimate("SELECT s.id FROM sale s JOIN calendar c ON \(join) WHERE \(condition)") < 200)
+      }
     }
   }
 

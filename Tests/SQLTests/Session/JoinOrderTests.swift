@@ -57,6 +57,20 @@ import Testing
     #expect(abs(order.rows(0b11) - 300_000) < 1)
   }
 
+  /// Sales, their returns, as many deliveries, and lines that refer to the sales.
+  @Test func tablesWithTheSameKeyDoNotMultiply() {
+    var order = JoinOrder()
+    order.relations = [
+      .init(rows: 400_000, cost: 1, total: 400_000, keys: [[0, 1]]),
+      .init(rows: 500, cost: 1, total: 40_000, keys: [[1, 0]]),
+      .init(rows: 400_000, cost: 1, total: 400_000, keys: [[0, 1]]), .init(rows: 800_000, cost: 1, total: 800_000),
+    ]
+    order.classes = [10_000, 5000].map { count in .init((0..<4).map { .init($0, distinct: count) }) }
+    for (set, rows) in [(0b11, 500.0), (0b101, 400_000), (0b111, 500), (0b1101, 800_000)] {
+      #expect(abs(order.rows(RelationSet(set)) - rows) < 1, "\(set)")
+    }
+  }
+
   /// The right side of an outer join comes behind what its condition reads.
   @Test func outerJoinsWait() throws {
     var order = star()
