@@ -98,7 +98,7 @@ import Testing
   @Test func everyPageIsThatOfItsOffset() {
     let page =
       "SELECT id FROM t WHERE ($2 IS NULL OR made = $2) AND owner IN (0, 1, 3) ORDER BY made DESC LIMIT 2 OFFSET $1"
-    _ = session.lines("CREATE INDEX ON t (owner, made); PREPARE p (int, int) AS \(page)")
+    _ = session.lines("DROP INDEX t_made_idx; CREATE INDEX ON t (owner, made); PREPARE p (int, int) AS \(page)")
     for offset in ((0...70).map(String.init) + ["255", "256", "257", "NULL", "-1", "2147483647"]).flatMap({ [$0, $0] })
     {
       let written = page.replacing("$1", with: offset).replacing("$2", with: "NULL::int")
