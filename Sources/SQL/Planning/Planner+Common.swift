@@ -135,10 +135,14 @@ extension Planner {
 }
 
 extension PlanNode {
-  /// What its operators give, all together.
+  /// The rows that its joins give, and that its other operators take. A join may have its scans leave out more than they expect to.
   fileprivate var passedRows: Double {
     var sum = 0.0
-    visit { sum += $0.rows }
+    visit { node in
+      let inputs = node.kind.inputs
+      sum += inputs.count > 1 ? node.rows : inputs.first?.rows ?? 0
+    }
+    sum += rows
     return sum
   }
 }

@@ -69,13 +69,29 @@ extension Planner {
     rows.forEachNode { node in
       switch node {
       case .join(_, _, _, let condition): (joins, conditions) = (true, conditions + (condition?.conjuncts ?? []))
-      case .filter(_, let condition):
-        (joins, conditions) = (joins || condition.hasSubplan, conditions + condition.conjuncts)
+      case .filter(let input, let condition):
+        joins = joins || condition.hasSubplan
+        // Groups are the same in any order.
+        let results = aggregated(in: input)
+        conditions += condition.conjuncts.filter { slots($0).isDisjoint(with: results) }
       default: break
       }
     }
     return joins
       && conditions.contains { $0.contains { !$0.onlyCompares && $0.contains(\.isColumn) && $0.mayNeedGuard } }
+  }
+
+  /// Where the rows are groups: their aggregates, and what is computed of those.
+  private func aggregated(in rows: LogicalPlan) -> SlotSet {
+    guard !StackGuard.isLow else { return [] }
+    switch rows {
+    case .aggregate(let groups): return SlotSet(groups.aggregates.map(\.slot))
+    case .filter(let input, _): return aggregated(in: input)
+    case .project(let input, let items):
+      let below = aggregated(in: input)
+      return below.union(items.filter { !slots($0.expression).isDisjoint(with: below) }.map(\.slot))
+    default: return []
+    }
   }
 
   /// False where the tree is too deep to tell.
