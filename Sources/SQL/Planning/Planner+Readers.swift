@@ -10,7 +10,7 @@ internal import Values
 //
 // 1. Only comparisons with constants and parameters count. They fail of nulls, so they count behind outer joins, too.
 // 2. People count on such a table to be computed by itself. So the column must not come of what might fail, and the table must have
-//    no join with a condition that might: in another order of joins that would meet other rows.
+//    no join with a condition or a subquery's column that might: in another order of joins that would meet other rows.
 
 /// The rows of a table of WITH that any reader has a use for.
 struct WantedRows {
@@ -68,7 +68,12 @@ extension Planner {
     var (joins, conditions) = (false, [TypedExpression]())
     rows.forEachNode { node in
       switch node {
-      case .join(_, _, _, let condition): (joins, conditions) = (true, conditions + (condition?.conjuncts ?? []))
+      case .join(_, _, _, let condition):
+        (joins, conditions) = (true, conditions + (condition?.conjuncts ?? []))
+        // A subquery that is looked up computes its columns for the partners alone; one that is hashed, for all rows.
+        for side in node.inputs where side.inputs.count < 2 {
+          side.forEachNode { if case .project(_, let items) = $0 { conditions += items.map(\.expression) } }
+        }
       case .filter(let input, let condition):
         joins = joins || condition.hasSubplan
         // Groups are the same in any order.

@@ -55,6 +55,11 @@ import Testing
     ("SELECT shop, year, count(*) FROM sale JOIN valid USING (amount) WHERE 1 / amount < 2 GROUP BY 1, 2", false),
     ("SELECT shop, year FROM sale JOIN valid USING (amount) GROUP BY 1, 2 HAVING 1 / count(*) < 2", true),
     ("SELECT shop, year FROM sale JOIN valid USING (amount) GROUP BY 1, 2 HAVING 1 / year < 2", false),
+    ("SELECT shop, year, sum(n) FROM (SELECT *, amount n FROM sale) s JOIN valid USING (amount) GROUP BY 1, 2", true),
+    (
+      "SELECT shop, year, sum(n) FROM (SELECT *, 1 / amount n FROM sale) s JOIN valid USING (amount) GROUP BY 1, 2",
+      false
+    ),
     ("SELECT shop, year, 1 FROM sale UNION ALL SELECT 0, amount + 2000, 2 FROM valid", false),
     ("SELECT shop, year, 1 FROM sale UNION SELECT shop, 2000, 2 FROM sale", true),
     ("SELECT shop, year, sum(sum(amount)) OVER (ORDER BY year, shop) FROM sale GROUP BY 1, 2", false),
