@@ -367,6 +367,15 @@ final class TableScanSource: TableSource {
     seen = 0
   }
 
+  /// Right after `open`: the rows from a key on come first, and then those before it.
+  func wrap(around key: [UInt8]) {
+    guard ranges.count == 1, case let range = ranges[0], range.lower.lexicographicallyPrecedes(key),
+      range.upper.map({ key.lexicographicallyPrecedes($0) }) != false
+    else { return }
+    ranges = [KeyRange(lower: key, upper: range.upper), KeyRange(lower: range.lower, upper: key)]
+    (isWhole, sample) = (false, nil)
+  }
+
   override func next() throws(SQLError) -> Bool {
     while true {
       while unsafe position < rowCount {

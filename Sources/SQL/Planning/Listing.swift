@@ -15,14 +15,20 @@ final class Listing: Sendable {
   let sparesFetch: Bool
   /// Whether its list is an open interval (Planner+OpenIntervals.swift), in whose place the same rows are read for any outer row.
   let triesInterval: Bool
+  /// Whether a table that is read in the place of that interval is read from one of its rows to the end, and then from the start.
+  let wrapsAround: Bool
 
-  init(_ lists: [IndexList], within: AccessPath?, mostGathered: Int, sparesFetch: Bool, triesInterval: Bool) {
+  init(
+    _ lists: [IndexList], within: AccessPath?, mostGathered: Int, sparesFetch: Bool, triesInterval: Bool,
+    wrapsAround: Bool
+  ) {
     (self.lists, self.within, self.mostGathered, self.sparesFetch) = (lists, within, mostGathered, sparesFetch)
-    self.triesInterval = triesInterval
+    (self.triesInterval, self.wrapsAround) = (triesInterval, wrapsAround)
   }
 
   /// Whether rows come as their entries are found, and not in the table's order.
   var isStreamed: Bool { lists.count == 1 && lists[0].item?.hasIntervals == true && !mayBeMost }
+  var isInOrder: Bool { !isStreamed && !wrapsAround }
   var mayBeMost: Bool { lists.contains(where: \.mayBeMost) }
 }
 

@@ -82,7 +82,8 @@ extension Planner {
 
   /// - Parameter items: all lists of items that there are for the conditions.
   func listPath(
-    _ lists: [IndexList], of items: [IndexList], _ request: ScanRequest, mostGathered: Double = .infinity
+    _ lists: [IndexList], of items: [IndexList], _ request: ScanRequest, mostGathered: Double = .infinity,
+    wrapsAround: Bool = false
   ) -> Candidate {
     let scan = request.scan
     let isOpen = lists[0].mayBeMost && lists[0].item == nil
@@ -96,7 +97,7 @@ extension Planner {
     let most = lists.contains(where: \.mayBeMost) ? reading / Cost.fetch : reading
     path.listing = Listing(
       lists, within: within, mostGathered: Int(estimate: min(most, mostGathered)), sparesFetch: sparesFetch,
-      triesInterval: isOpen && slots(within?.conditions ?? []).isSubset(of: scan.slots))
+      triesInterval: isOpen && slots(within?.conditions ?? []).isSubset(of: scan.slots), wrapsAround: wrapsAround)
     path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.
     let left = lists.indices.map { last in

@@ -41,11 +41,18 @@ extension Planner {
     return open.min { $0.cost < $1.cost }?.path.index
   }
 
-  /// - Parameter expected: what the table is expected to cost, as far as it is read.
+  /// - Parameter expected: what the table is expected to cost, as far as it is read; infinite for all of it.
   func path(trying index: IndexDescriptor, _ request: ScanRequest, expected: Double) -> AccessPath? {
     // A search that ends with its first rows must not begin with a long list.
     let most = max(expected / 4, 64)
-    return keyList(index, request, mayBeMost: true).map { listPath([$0], of: [], request, mostGathered: most).path }
+    // The rows since some time lie at the table's end. Where reading begins depends on earlier searches, so nobody must be able
+    // to tell which rows he gets.
+    let wrapsAround =
+      expected.isFinite && request.needed.isDisjoint(with: request.scan.slots) && request.scan.keySlot == nil
+      && trend(of: index, request.scan.table) != 0
+    return keyList(index, request, mayBeMost: true).map {
+      listPath([$0], of: [], request, mostGathered: most, wrapsAround: wrapsAround).path
+    }
   }
 }
 

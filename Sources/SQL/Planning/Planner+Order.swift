@@ -20,7 +20,7 @@ extension Planner {
   /// As much of `wanted` as the path's rows are in the order of, and then the path's other keys.
   func order(of scan: TableScan, _ path: AccessPath, wanted: [SortKey]) -> [SortKey] {
     if let nearest = path.nearest { return path.reverse ? [] : [SortKey(nearest.distance)] }
-    if path.listing?.isStreamed == true || path.isPoint && wanted.isEmpty { return [] }
+    if path.listing?.isInOrder == false || path.isPoint && wanted.isEmpty { return [] }
     let keys = OrderedKeys(self, scan, path.listing == nil ? path : path.withoutLists)
     var order: [SortKey] = []
     var next = 0

@@ -260,11 +260,19 @@ extension Planner {
       let key = table.searchablePrimary?.keys[0].column,
       index.keys.dropFirst().allSatisfy({ $0.column == key }), let known = known(table), !known.isStale
     else { return false }
-    let trend = known.sample.columns.trend(own - 1, along: key - 1, of: table, known.sample.rows)
+    let trend = trend(of: index, table)
     // Entries of one value lie in the key's order: against the trend they go to and fro.
     let areTiesReversed = index.keys.count > 1 && index.keys[1].descending
     let isSameWay = (trend > 0) == (index.keys[0].descending == areTiesReversed)
     return trend != 0 && (isSameWay || known.distinct(own - 1) ?? 0 > known.rows / 2)
+  }
+
+  /// 1 where an index's first column rises with that of the primary key, by the sample, -1 where it falls, else 0.
+  func trend(of index: IndexDescriptor, _ table: TableDescriptor) -> Int {
+    guard let own = index.keys[0].column, let key = table.searchablePrimary?.keys[0].column,
+      let known = known(table), !known.isStale
+    else { return 0 }
+    return known.sample.columns.trend(own - 1, along: key - 1, of: table, known.sample.rows)
   }
 
   /// The conditions that neither bounds nor the predicate of an index say all of.

@@ -91,6 +91,47 @@ import Testing
     #expect(text.contains(#/entries=\d\d fetched=0/#), "\(text)")
   }
 
+  private func makeEvents(made: String, direction: String = "") {
+    _ = session.lines(
+      """
+      CREATE TABLE e (id int PRIMARY KEY, made int, name text); CREATE INDEX ON e (made \(direction));
+      INSERT INTO e SELECT i, \(made), 'n' || i FROM generate_series(1, 6000) i;
+      DELETE FROM sync; INSERT INTO sync VALUES (3100), (2900), (3000), (3050); ANALYZE
+      """)
+  }
+
+  /// The filter fails for the table's first row, and so shows whether that is read. A bare `last` would sift it out before.
+  @Test(arguments: [("i", ""), ("i", "DESC"), ("6001 - i", "")])
+  func existsBeginsWhereTheIntervalDoes(made: String, direction: String) {
+    makeEvents(made: made, direction: direction)
+    func exists(_ bound: String) -> String {
+      "EXISTS (SELECT FROM e WHERE 7 / (id - 1) < length(name) AND made \(made == "i" ? ">" : "<") \(bound))"
+    }
+    #expect(session.lines("SELECT \(exists("(SELECT max(last) FROM sync)"))") == ["exists", "t"])
+    #expect(session.lines("SELECT \(exists("last + 0")) FROM sync") == ["exists", "t", "t", "t", "t"])
+  }
+
+  /// Row 20 is of every interval, and lies far before the others.
+  @Test(arguments: ["READ COMMITTED", "SERIALIZABLE"])
+  func existsMissesNoRow(_ level: String) {
+    makeEvents(made: "CASE i WHEN 20 THEN 4500 ELSE i END")
+    _ = session.lines("BEGIN ISOLATION LEVEL \(level)")
+    for within in ["", "AND id > 10"] {
+      for id in [1, 20, 2900, 2901, 3000, 3001, 3002, 3101, 6000] {
+        let query =
+          "SELECT EXISTS (SELECT FROM e WHERE made > last AND id + 0 <= \(id) AND id + 1 > \(id) \(within)) FROM sync"
+        let expected = [3100, 2900, 3000, 3050].map { id == 20 || id > $0 ? "t" : "f" }
+        #expect(session.lines(query) == ["exists"] + expected, "\(query)")
+      }
+    }
+  }
+
+  @Test func rowsThatAreSeenKeepTheTablesOrder() {
+    makeEvents(made: "i")
+    let query = "SELECT (SELECT name FROM e WHERE made > last LIMIT 1) FROM sync"
+    #expect(session.lines(query) == ["name", "n3101", "n2901", "n3001", "n3051"])
+  }
+
   @Test func aBoundFailsOnlyForARowThatNeedsIt() {
     for bound in ["1 / last", "(SELECT 1 / s.last FROM sync s WHERE s.last = sync.last)"] {
       func answer(_ test: String) -> [String] {

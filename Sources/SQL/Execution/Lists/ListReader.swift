@@ -109,15 +109,27 @@ final class ListReader {
   }
 
   /// The same for any entries, in their order. The rows last.
-  func read(_ range: KeyRange, most: Int, into rows: inout [ListedRow]) throws(SQLError) -> Bool {
+  func read(_ range: KeyRange, as way: Stretch = Stretch(), most: Int, into rows: inout [ListedRow])
+    throws(SQLError) -> Bool
+  {
     let (batch, arena) = (batch, lasting)
-    return try read(range, as: Stretch(), most: most) { (count) throws(SQLError) in
+    return try read(range, as: way, most: most) { (count) throws(SQLError) in
       for place in 0..<count {
         let part = unsafe try IndexEntry.rowKeyPart(Bytes(batch.value(place)), key: Bytes(batch.key(place)))
         guard part.count > markCount else { throw IndexEntry.damaged() }
         rows.append(ListedRow(part, after: markCount, arena))
       }
     }
+  }
+
+  /// The key at which the rows of some entries begin, if they rise or fall with the table. No answer depends on it, so nothing
+  /// counts as read.
+  func likelyStart(of range: KeyRange) throws(SQLError) -> [UInt8]? {
+    var ends: [ListedRow] = []
+    for isReverse in [false, true] {
+      _ = try read(range, as: Stretch(isReverse: isReverse, isRemembered: false), most: 1, into: &ends)
+    }
+    return ends.min { $0.compare($1) < 0 }.map { key(of: $0).array }
   }
 
   @inline(__always)

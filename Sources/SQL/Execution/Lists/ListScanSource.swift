@@ -45,6 +45,8 @@ final class ListScanSource: TableSource {
   private var isWhole = false
   /// After a list that proved to have most rows: how many searches are left out, and how many were the last time.
   private var spared = (left: 0, last: 0)
+  /// Where the last such list seemed to begin, if the table `wrapsAround`.
+  private var start: [UInt8]?
 
   init(_ state: ExecutionState, _ plan: ScanPlan, _ listing: Listing, transaction: Transaction) throws(SQLError) {
     (self.listing, isStreamed) = (listing, listing.isStreamed)
@@ -72,6 +74,11 @@ final class ListScanSource: TableSource {
       guard let range = unsafe try within.ranges(frame, &context).first, let upper = range.upper else { return }
       (rest.lower, rest.upper) = (range.lower, upper)
     }
+    if listing.wrapsAround, let whole {
+      // The table has not answered at once: a try costs less.
+      if whole.effort > Planner.Cost.seek + 8 * Double(listing.mostGathered) { spared = (0, 0) }
+      whole.effort = 0
+    }
     if spared.left > 0 {
       spared.left -= 1
     } else if try search() {
@@ -88,6 +95,7 @@ final class ListScanSource: TableSource {
       whole = unsafe try TableScanSource(state, plan, transaction: transaction)
     }
     try whole?.open()
+    if let start { whole?.wrap(around: start) }
   }
 
   /// Sets the list or the stream; false where the table has to be read.
@@ -142,7 +150,10 @@ final class ListScanSource: TableSource {
       return nil
     }
     let list = maker.gathered(ranges, limit: limit)
-    if isFirst, try !list.gather(most: listing.mayBeMost ? listing.mostGathered : .max) { return nil }
+    if isFirst, try !list.gather(most: listing.mayBeMost ? listing.mostGathered : .max) {
+      if listing.wrapsAround, let range = ranges.first { start = try reader.likelyStart(of: range) }
+      return nil
+    }
     return list
   }
 
@@ -228,7 +239,7 @@ final class ListScanSource: TableSource {
 
   override func close() {
     pause()
-    spared = (0, 0)
+    (spared, start) = ((0, 0), nil)
     found = []
     reader.close()
     intervals.close()
