@@ -111,7 +111,7 @@ import Testing
     #expect(session.lines("SELECT \(exists("last + 0")) FROM sync") == ["exists", "t", "t", "t", "t"])
   }
 
-  /// Row 20 is of every interval, and lies far before the others.
+  /// Row 20 is of every interval, and lies far before the others. Without `name`, the index alone would answer.
   @Test(arguments: ["READ COMMITTED", "SERIALIZABLE"])
   func existsMissesNoRow(_ level: String) {
     makeEvents(made: "CASE i WHEN 20 THEN 4500 ELSE i END")
@@ -119,7 +119,7 @@ import Testing
     for within in ["", "AND id > 10"] {
       for id in [1, 20, 2900, 2901, 3000, 3001, 3002, 3101, 6000] {
         let query =
-          "SELECT EXISTS (SELECT FROM e WHERE made > last AND id + 0 <= \(id) AND id + 1 > \(id) \(within)) FROM sync"
+          "SELECT EXISTS (SELECT FROM e WHERE made > last AND abs(id + 0 * last - \(id)) < sign(length(name)) \(within)) FROM sync"
         let expected = [3100, 2900, 3000, 3050].map { id == 20 || id > $0 ? "t" : "f" }
         #expect(session.lines(query) == ["exists"] + expected, "\(query)")
       }
