@@ -17,19 +17,27 @@ final class Listing: Sendable {
   let triesInterval: Bool
   /// Whether a table that is read in the place of that interval is read from one of its rows to the end, and then from the start.
   let wrapsAround: Bool
+  /// Whether only running tells how long `within` is, too. Then the try ends as soon as that proves the shorter.
+  let racesTable: Bool
 
   init(
     _ lists: [IndexList], within: AccessPath?, mostGathered: Int, sparesFetch: Bool, triesInterval: Bool,
-    wrapsAround: Bool
+    wrapsAround: Bool, racesTable: Bool
   ) {
     (self.lists, self.within, self.mostGathered, self.sparesFetch) = (lists, within, mostGathered, sparesFetch)
-    (self.triesInterval, self.wrapsAround) = (triesInterval, wrapsAround)
+    (self.triesInterval, self.wrapsAround, self.racesTable) = (triesInterval, wrapsAround, racesTable)
   }
 
   /// Whether rows come as their entries are found, and not in the table's order.
   var isStreamed: Bool { lists.count == 1 && lists[0].item?.hasIntervals == true && !mayBeMost }
   var isInOrder: Bool { !isStreamed && !wrapsAround }
   var mayBeMost: Bool { lists.contains(where: \.mayBeMost) }
+
+  /// How many entries of the first list are gathered at most, in one try after the other. Each begins anew.
+  var tries: [Int] {
+    guard racesTable else { return [mayBeMost ? mostGathered : .max] }
+    return sequence(first: mostGathered) { $0 > 128 ? $0 / 8 : nil }.reversed()
+  }
 }
 
 /// The rows that one index has for some conditions.

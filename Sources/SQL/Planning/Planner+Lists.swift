@@ -97,7 +97,8 @@ extension Planner {
     let most = lists.contains(where: \.mayBeMost) ? reading / Cost.fetch : reading
     path.listing = Listing(
       lists, within: within, mostGathered: Int(estimate: min(most, mostGathered)), sparesFetch: sparesFetch,
-      triesInterval: isOpen && slots(within?.conditions ?? []).isSubset(of: scan.slots), wrapsAround: wrapsAround)
+      triesInterval: isOpen && slots(within?.conditions ?? []).isSubset(of: scan.slots), wrapsAround: wrapsAround,
+      racesTable: isOpen && within?.conditions.contains { isOfUnknownLength($0, scan) } == true)
     path.conditions = request.conditions.filter((lists.flatMap(\.sought) + (within?.conditions ?? [])).has)
     // What is left behind each list. Columns may go together, and a second guess adds little to the first.
     let left = lists.indices.map { last in

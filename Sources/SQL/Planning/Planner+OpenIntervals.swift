@@ -34,11 +34,17 @@ extension Planner {
         // What is asked for by another equality, row after row, turns to hashing.
         && request.conditions.allSatisfy { !$0.isJoinEquality || !readsOuterRow($0) || way.path.conditions.has($0) }
     }
-    // An open interval of the table's own order is as likely to be short, and costs no more than its rows.
-    guard !open.isEmpty,
-      !table.conditions.contains(where: { !$0.isJoinEquality && (isOpen($0) || $0.hasOpenValue) })
-    else { return nil }
+    // The table's bounds are computed once more where it is read.
+    guard !table.conditions.contains(where: { !$0.isJoinEquality && readsOuterRow($0) && $0.runsStatements }) else {
+      return nil
+    }
     return open.min { $0.cost < $1.cost }?.path.index
+  }
+
+  /// Of a bound of the table's own order: its interval is as likely to be short as the index's (`Listing.racesTable`).
+  func isOfUnknownLength(_ bound: TypedExpression, _ scan: TableScan) -> Bool {
+    !bound.isJoinEquality
+      && (bound.hasOpenValue || !slots(bound).isSubset(of: scan.slots) || foreseen(bound).isUnforeseeable)
   }
 
   /// - Parameter expected: what the table is expected to cost, as far as it is read; infinite for all of it.

@@ -53,6 +53,33 @@ import Testing
     #expect(text.contains("entries=10 fetched=10") && !text.contains("Seq Scan on t"), "\(text)")
   }
 
+  @Test(arguments: [
+    "SELECT name FROM t WHERE made > (SELECT last FROM sync) AND id < (SELECT stop FROM sync)",
+    "SELECT name FROM t, sync WHERE made > last AND id < stop",
+    "SELECT (SELECT max(name) FROM t WHERE made > last AND id < stop) FROM sync",
+  ])
+  func theShorterOfTwoIntervalsIsRead(_ query: String) {
+    _ = session.lines(
+      """
+      INSERT INTO t SELECT i, -i FROM generate_series(6001, 18000) i; ALTER TABLE sync ADD stop int;
+      UPDATE sync SET last = 5989, stop = 20000; ANALYZE
+      """)
+    #expect(plan(query).contains("entries=10 fetched=10"), "\(plan(query))")
+    _ = session.lines("UPDATE sync SET last = 0, stop = 30")
+    #expect(plan(query).contains("entries=0 fetched=0"), "\(plan(query))")
+  }
+
+  @Test func twoLongIntervalsGrowInTurn() throws {
+    _ = session.lines("INSERT INTO t SELECT i, i FROM generate_series(6001, 60000) i; ANALYZE t")
+    func entries(after last: Int, before stop: Int) throws -> Int {
+      let text = plan(
+        "SELECT name FROM t WHERE made > (SELECT \(last) + last FROM sync) AND id < (SELECT \(stop) + last FROM sync)")
+      return try #require(text.firstMatch(of: #/entries=(\d+)/#).flatMap { Int($0.1) }, "\(text)")
+    }
+    #expect(try (1..<400).contains(entries(after: 0, before: 1500)))
+    #expect(try (501..<900).contains(entries(after: 59500, before: 70000)))
+  }
+
   @Test func aSubqueryTriesEverLessOftenInVain() throws {
     let text = plan("SELECT (SELECT name FROM t WHERE made > i LIMIT 1) FROM generate_series(1, 63) i")
     let entries = try #require(text.firstMatch(of: #/entries=(\d+)/#).flatMap { Int($0.1) }, "\(text)")
@@ -153,7 +180,6 @@ import Testing
     "SELECT count(b.name) FROM t a JOIN t b ON b.made > a.made WHERE a.id <= 100",
     "SELECT (SELECT max(b.id) FROM t b WHERE b.made > a.made AND b.name = a.name) FROM t a WHERE a.id < 5",
     "SELECT name FROM t WHERE made > (SELECT last FROM sync) OR id = 1 LIMIT 1",
-    "SELECT name FROM t, sync WHERE made > last AND id < last",
     "SELECT count(name) FROM t, (VALUES (1), (2), (3), (4), (5), (6), (7), (8), (9)) v (last) WHERE made > last AND id + 0 > 9",
     "SELECT count(b.name) FROM t a JOIN t b ON b.made > a.made WHERE a.name = 'none'",
   ])
@@ -173,6 +199,9 @@ import Testing
       "SELECT last, EXISTS (SELECT FROM t WHERE # >= last AND name || id = 'n75200') FROM sync ORDER BY 1",
       "SELECT last, x.* FROM sync, LATERAL (SELECT * FROM t WHERE # > last ORDER BY name, id LIMIT 2) x ORDER BY 1, 2",
       "SELECT count(name), sum(id) FROM sync, t WHERE # > last OR id = last",
+      "SELECT last, count(name), sum(id) FROM sync LEFT JOIN t ON # > last AND id < last GROUP BY 1 ORDER BY 1",
+      "SELECT last, (SELECT sum(id) || max(name) FROM t WHERE # <= last AND id >= last) FROM sync ORDER BY 1",
+      "SELECT last, EXISTS (SELECT FROM t WHERE # > last AND id > last - 900 AND name = 'n3') FROM sync ORDER BY 1",
       "SELECT last, id FROM sync, t WHERE # > last AND id BETWEEN 700 AND 5500 ORDER BY last, id DESC",
       "SELECT sum(id), min(name) FROM t WHERE id = 7 OR # > (SELECT max(last) FROM sync) OR # < (SELECT min(last) FROM sync)",
       "UPDATE t SET made = made + 3 FROM sync WHERE # > last; SELECT sum(made) FROM t",
@@ -216,6 +245,8 @@ import Testing
       "SELECT id FROM t WHERE # >= ? ORDER BY name, id LIMIT 7",
       "UPDATE t SET made = made + 3 WHERE # > ?; SELECT sum(made) FROM t",
       "DELETE FROM t WHERE # < ?; SELECT sum(id) FROM t",
+      "SELECT id, name FROM t WHERE # > ? AND id <= ? ORDER BY id DESC",
+      "UPDATE t SET id = id + 10000 WHERE # > ? AND id > ? - 3000; SELECT sum(id) FROM t",
       "UPDATE t SET made = 7000 - id WHERE id < 40; SELECT sum(id), min(name) FROM t WHERE # > ?",
     ]
     for last in ["NULL", "-1", "30", "5690", "5700", "5990", "9000"] {

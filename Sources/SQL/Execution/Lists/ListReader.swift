@@ -132,6 +132,15 @@ final class ListReader {
     return ends.min { $0.compare($1) < 0 }.map { key(of: $0).array }
   }
 
+  /// Whether the table has no more than about so many rows in a stretch. No answer depends on it, so nothing counts as read.
+  func hasFewRows(_ most: Int, in stretch: Stretch) throws(SQLError) -> Bool {
+    let prefix = KeySpace.prefix(table)
+    let range = KeyRange(lower: prefix + stretch.lower, upper: prefix + stretch.upper)
+    let counted = entryCount
+    defer { entryCount = counted }
+    return try read(range, as: Stretch(isRemembered: false), most: most) { _ in }
+  }
+
   @inline(__always)
   private func read(_ range: KeyRange, as way: Stretch, most: Int, _ take: (Int) throws(SQLError) -> Void)
     throws(SQLError) -> Bool

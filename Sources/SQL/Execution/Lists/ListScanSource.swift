@@ -14,6 +14,8 @@ final class ListScanSource: TableSource {
   /// How many rows the first stretch has, which are three batches of a cursor, and the longest.
   private static let firstRows = 84
   private static let mostRows = 8192
+  /// To gather an entry and sort it takes about as long as to read so many rows.
+  private static let rowsForEntry = 4
 
   private let listing: Listing
   private let isStreamed: Bool
@@ -150,11 +152,13 @@ final class ListScanSource: TableSource {
       return nil
     }
     let list = maker.gathered(ranges, limit: limit)
-    if isFirst, try !list.gather(most: listing.mayBeMost ? listing.mostGathered : .max) {
-      if listing.wrapsAround, let range = ranges.first { start = try reader.likelyStart(of: range) }
-      return nil
+    guard isFirst else { return list }
+    for most in listing.tries {
+      if listing.racesTable, try reader.hasFewRows(Self.rowsForEntry * most, in: rest) { return nil }
+      if try list.gather(most: most) { return list }
     }
-    return list
+    if listing.wrapsAround, let range = ranges.first { start = try reader.likelyStart(of: range) }
+    return nil
   }
 
   private func placeOfTester(_ doubts: Doubts) throws(SQLError) -> Int {
