@@ -4,7 +4,7 @@ internal import Values
 //
 // Such a one is estimated as a third of the rows, for which the table is quicker than an index, and mostly it leaves a few. So the
 // index is tried first, and given up for the table where it has many (`IndexList.mayBeMost`). That takes a tenth longer than the
-// table at worst, each time it is opened.
+// table at worst, each time it is opened. Where the table has such an interval, too, what a race reads of it is read again.
 
 extension Planner {
   /// The part of a table's cost that such a scan counts with, against other plans that read the table once. Two of them win; each
@@ -34,17 +34,20 @@ extension Planner {
         // What is asked for by another equality, row after row, turns to hashing.
         && request.conditions.allSatisfy { !$0.isJoinEquality || !readsOuterRow($0) || way.path.conditions.has($0) }
     }
-    // The table's bounds are computed once more where it is read.
-    guard !table.conditions.contains(where: { !$0.isJoinEquality && readsOuterRow($0) && $0.runsStatements }) else {
-      return nil
+    // An open interval of the table's own order is as likely to be short, and costs no more than its rows. To race it, its bounds
+    // are computed twice, and entries beyond it are read: conflicts without a reason.
+    func mayRace(_ bound: TypedExpression) -> Bool {
+      !isSerializable && !(readsOuterRow(bound) && bound.runsStatements)
     }
+    guard !table.conditions.contains(where: { !$0.isJoinEquality && ($0.hasOpenValue || isOpen($0) && !mayRace($0)) })
+    else { return nil }
     return open.min { $0.cost < $1.cost }?.path.index
   }
 
-  /// Of a bound of the table's own order: its interval is as likely to be short as the index's (`Listing.racesTable`).
+  /// Of a bound of the table's own order (`Listing.racesTable`).
   func isOfUnknownLength(_ bound: TypedExpression, _ scan: TableScan) -> Bool {
     !bound.isJoinEquality
-      && (bound.hasOpenValue || !slots(bound).isSubset(of: scan.slots) || foreseen(bound).isUnforeseeable)
+      && (!slots(bound).isSubset(of: scan.slots) || foreseen(bound).isUnforeseeable)
   }
 
   /// - Parameter expected: what the table is expected to cost, as far as it is read; infinite for all of it.

@@ -67,6 +67,18 @@ import Testing
     #expect(plan(query).contains("entries=10 fetched=10"), "\(plan(query))")
     _ = session.lines("UPDATE sync SET last = 0, stop = 30")
     #expect(plan(query).contains("entries=0 fetched=0"), "\(plan(query))")
+    _ = session.lines("BEGIN ISOLATION LEVEL SERIALIZABLE")
+    #expect(!plan(query).contains("Lists"), "\(plan(query))")
+  }
+
+  @Test func aRaceFailsOnlyForARowThatNeedsItsBound() {
+    _ = session.lines("INSERT INTO t SELECT i, -i FROM generate_series(6001, 18000) i; ANALYZE t")
+    for query in [
+      "SELECT count(name) FROM t WHERE id < (SELECT last FROM sync) AND made > (SELECT 1 / last FROM sync)",
+      "SELECT (SELECT count(name) FROM t WHERE id > (SELECT last FROM sync) AND id + last < 0 AND made > 1 / last) FROM sync",
+    ] {
+      #expect(plan(query).contains("Lists") && session.lines(query) == ["count", "0"], "\(plan(query))")
+    }
   }
 
   @Test func twoLongIntervalsGrowInTurn() throws {

@@ -19,8 +19,8 @@ final class ListReader {
   let passing = Arena(initialBytes: 64)
   let lasting = Arena(initialBytes: 64)
   private let batch = RowBatch()
-  /// For each direction, and whether it is remembered.
-  private var cursors = [ScanCursor](repeating: ScanCursor(), count: 4)
+  /// For each direction, and whether it is remembered; the last is for the table.
+  private var cursors = [ScanCursor](repeating: ScanCursor(), count: 5)
   private var key = ByteBuffer(capacity: 64)
   /// All that it has done, in entries.
   private(set) var effort = 0
@@ -138,17 +138,21 @@ final class ListReader {
     let range = KeyRange(lower: prefix + stretch.lower, upper: prefix + stretch.upper)
     let counted = entryCount
     defer { entryCount = counted }
-    return try read(range, as: Stretch(isRemembered: false), most: most) { _ in }
+    return try read(range, as: Stretch(isRemembered: false), most: most, abridged: AbridgedReading()) { _ in }
   }
 
   @inline(__always)
-  private func read(_ range: KeyRange, as way: Stretch, most: Int, _ take: (Int) throws(SQLError) -> Void)
+  private func read(
+    _ range: KeyRange, as way: Stretch, most: Int, abridged: AbridgedReading? = nil,
+    _ take: (Int) throws(SQLError) -> Void
+  )
     throws(SQLError) -> Bool
   {
     let isRemembered = way.isRemembered && transaction.isMindfulOfReads
-    let place = (way.isReverse ? 2 : 0) + (isRemembered ? 1 : 0)
+    let place = abridged != nil ? 4 : (way.isReverse ? 2 : 0) + (isRemembered ? 1 : 0)
     let cursor = try sqlErrors { () throws(TransactionError) in
-      try cursors[place].open(range, transaction, reverse: way.isReverse, isRemembered: isRemembered)
+      try cursors[place].open(
+        range, transaction, reverse: way.isReverse, isRemembered: isRemembered, abridged: abridged)
     }
     var total = 0
     defer {

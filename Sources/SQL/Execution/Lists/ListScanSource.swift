@@ -14,8 +14,6 @@ final class ListScanSource: TableSource {
   /// How many rows the first stretch has, which are three batches of a cursor, and the longest.
   private static let firstRows = 84
   private static let mostRows = 8192
-  /// To gather an entry and sort it takes about as long as to read so many rows.
-  private static let rowsForEntry = 4
 
   private let listing: Listing
   private let isStreamed: Bool
@@ -105,6 +103,8 @@ final class ListScanSource: TableSource {
     let maker = ListMaker(reader: reader, intervals: intervals, stretch: rest)
     var sieves: [ListSieve] = []
     (doubts, wanted) = (0, Self.firstRows)
+    // Before the index's bounds are computed, which no row may need.
+    if listing.racesTable, try hasFewRows(forEntries: listing.tries[0]) { return false }
     for (place, search) in searches.enumerated() {
       let own = listing.lists[place]
       var condition = ListSieve.Condition(
@@ -146,20 +146,23 @@ final class ListScanSource: TableSource {
     let ranges: [KeyRange]
     do { ranges = unsafe try bounds.ranges(frame, &context) } catch {
       // It is only a try: the table's filter fails, too, if a row gets that far.
-      guard listing.mayBeMost, !error.isLasting, !plan.path.conditions.contains(where: \.runsStatements) else {
+      guard listing.mayBeMost, !error.isLasting, !listing.lists[0].conditions.contains(where: \.runsStatements) else {
         throw error
       }
       return nil
     }
     let list = maker.gathered(ranges, limit: limit)
     guard isFirst else { return list }
-    for most in listing.tries {
-      if listing.racesTable, try reader.hasFewRows(Self.rowsForEntry * most, in: rest) { return nil }
+    for (step, most) in listing.tries.enumerated() {
+      if step > 0, try hasFewRows(forEntries: most) { return nil }
       if try list.gather(most: most) { return list }
     }
     if listing.wrapsAround, let range = ranges.first { start = try reader.likelyStart(of: range) }
     return nil
   }
+
+  /// To gather an entry and sort it takes about as long as to read four rows.
+  private func hasFewRows(forEntries count: Int) throws(SQLError) -> Bool { try reader.hasFewRows(4 * count, in: rest) }
 
   private func placeOfTester(_ doubts: Doubts) throws(SQLError) -> Int {
     if let last, last.doubts == doubts { return last.place }
