@@ -266,6 +266,25 @@ import Transactions
     database.expectEmpty()
   }
 
+  @Test func aRunOfReadsEndsWithItsStatement() throws {
+    var options = TransactionManagerOptions()
+    options.readsPerTransaction = 16
+    let database = try TestDatabase(options: options)
+    let transaction = try database.begin(.serializable)
+    for letter in "abcdefghijklmnopqrstuvwxy" { _ = try transaction.get("a\(letter)") }
+    #expect(transaction.openStatement())
+    #expect(try transaction.get("az") == nil)
+    try database.write(["az": "1"])
+    #expect(throws: TransactionError.self) { try transaction.put("az", "2") }
+    guard case .again = try transaction.repeatStatement(hasAnswered: false) else {
+      Issue.record("the statement's read counts as an earlier one's")
+      return
+    }
+    #expect(try transaction.get("az") == "1")
+    transaction.closeStatement()
+    try transaction.commit()
+  }
+
   /// What the statement itself has read does not count, however much it is.
   @Test(arguments: levels) func aFirstStatementMayReadAsMuchAsItLikes(_ level: IsolationLevel) throws {
     var options = TransactionManagerOptions()

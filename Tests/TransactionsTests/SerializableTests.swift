@@ -188,6 +188,53 @@ import Transactions
     interleaver.database.expectEmpty()
   }
 
+  /// Beyond the limit, keys that ascend are merged as they come. Long ones have the memory of former ends dropped on the way.
+  @Test(arguments: [(count: 60, padding: 0), (count: 1500, padding: 4000)])
+  func aRunOfReadsMissesNoKey(count: Int, padding: Int) throws {
+    var options = TransactionManagerOptions()
+    options.readsPerTransaction = 8
+    let database = try TestDatabase(options: options)
+    func key(_ run: String, _ number: Int) -> String {
+      run + String(repeating: "-", count: padding) + "\(10_000 + number)"
+    }
+    func closesCycle(writing written: String) throws -> Bool {
+      let (reader, writer) = (try database.begin(.serializable), try database.begin(.serializable))
+      for run in ["a", "c"] { for number in 1...count { _ = try reader.get(key(run, number)) } }
+      // Behind the end of a run, and close to it.
+      _ = try reader.get(key("c", count - 1))
+      _ = try writer.get("x")
+      try writer.put(written, "1")
+      try writer.commit()
+      try reader.put("x", "1")
+      return (try? reader.commit()) == nil
+    }
+    for run in ["a", "c"] {
+      for number in padding == 0 ? Array(1...count) : [1, count / 2, count] {
+        #expect(try closesCycle(writing: key(run, number)), "\(run) \(number)")
+      }
+      #expect(try !closesCycle(writing: key(run, 0)) && !closesCycle(writing: key(run, count + 1)))
+    }
+    database.expectEmpty()
+  }
+
+  @Test(arguments: [
+    (reads: ["m1", "m3"], written: "m2", conflicts: false),
+    (reads: ["m10", "m20", "m30", "m40", "m50"], written: "m45", conflicts: false),
+    (reads: ["m1", "m2", "m3", "m4", "m6"], written: "m5", conflicts: true),
+  ])
+  func onlyARunIsMergedAtOnce(reads: [String], written: String, conflicts: Bool) throws {
+    var options = TransactionManagerOptions()
+    options.readsPerTransaction = 16
+    let database = try TestDatabase(options: options)
+    let (reader, writer) = (try database.begin(.serializable), try database.begin(.serializable))
+    for key in "abcdefghijklmnopq".map({ "a\($0)" }) + reads { _ = try reader.get(key) }
+    _ = try writer.get("x")
+    try writer.put(written, "1")
+    try writer.commit()
+    try reader.put("x", "1")
+    #expect(((try? reader.commit()) == nil) == conflicts)
+  }
+
   @Test func memoryIsBounded() throws {
     var options = TransactionManagerOptions()
     options.certifierSizeBytes = 1 << 20

@@ -13,6 +13,7 @@ internal import Storage
 //    longest prefix) are merged until half is left. Merging covers more keys, never fewer: it can add conflicts and
 //    cannot lose one. The same is done with what was written, when it is sealed. A footprint that `givesUp` (repeatable
 //    read, which only wants to know whether its snapshot can be moved) forgets everything instead, and says so: `isLost`.
+//    Once reads were merged, runs of ascending keys are merged as they come: a load asks for each of its keys.
 // 4. One exception to 1: what a statement read whose answer nobody has seen, because it is run again over a newer snapshot
 //    (Transaction+Refresh.swift). `mark` says how far the reads before the statement go; until `closeMark` no interval
 //    from before the mark is extended, so that `truncate(to:)` restores them as they were.
@@ -71,9 +72,15 @@ struct Footprint {
   private(set) var writtenIntervals = unsafe RawList<FootprintInterval>()
   /// Written neighbours that share so many bytes have been merged.
   private var mergedPrefix = Int.max
+  /// The same of neighbours that were read.
+  private var mergedReadPrefix = Int.max
+  /// The bytes of intervals' former ends, since keys were last dropped for them.
+  private var passedSizeBytes = 0
 
   /// Intervals that are handed to the certifier, which takes them in under the sequencer's latch.
   private static let sealedIntervals = 1024
+  /// So many keys of a run stay points: fewer may be neighbours by chance.
+  private static let leastRun = 4
 
   init() {}
 
@@ -81,7 +88,7 @@ struct Footprint {
 
   @inline(__always)
   mutating func addPoint(_ key: UnsafeRawBufferPointer) {
-    if unsafe isLost { return }
+    if unsafe isLost || (mergedReadPrefix != .max && mergeAtOnce(key)) { return }
     let hash = unsafe keyHash(key)
     if unsafe points.count <= 8 {
       for index in unsafe 0..<points.count where unsafe points.pointer(index).pointee.hash == hash { return }
@@ -93,6 +100,36 @@ struct Footprint {
       FootprintKey(hash: hash, key: copy.baseAddress, keyCount: UInt32(truncatingIfNeeded: copy.count)))
     if unsafe points.count == 9 { unsafe rebuildTable(64) }
     if unsafe points.count > limit { unsafe overflow() }
+  }
+
+  /// Takes a key into an interval with those before it; false where it does not go on with a run.
+  @inline(never)
+  private mutating func mergeAtOnce(_ key: UnsafeRawBufferPointer) -> Bool {
+    // What was merged may be of a table with much shorter keys.
+    let least = unsafe max(mergedReadPrefix, key.count - 1)
+    func ascend(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Bool {
+      unsafe Footprint.sharedPrefix(a, b) >= least && compareKeys(a, b) <= 0
+    }
+    if unsafe intervals.count > frozenIntervals, case let last = unsafe intervals.pointer(intervals.count - 1),
+      unsafe !last.pointee.isUnbounded && ascend(last.pointee.upperBytes, key)
+    {
+      unsafe last.pointee.upper = arena.copy(key).baseAddress
+      unsafe last.pointee.upperCount = UInt32(truncatingIfNeeded: key.count)
+      unsafe last.pointee.isUpperInclusive = true
+      unsafe passedSizeBytes += key.count
+      if unsafe passedSizeBytes > arena.sizeBytes / 2 { unsafe dropMergedKeys() }
+      return true
+    }
+    guard unsafe points.count >= Footprint.leastRun else { return false }
+    var first = unsafe key
+    for back in unsafe 1...Footprint.leastRun {
+      let before = unsafe points[points.count - back].keyBytes
+      guard unsafe ascend(before, first) else { return false }
+      unsafe first = unsafe before
+    }
+    unsafe intervals.append(interval(first, key, isUpperInclusive: true))
+    if unsafe intervals.count > limit { unsafe overflow() }
+    return true
   }
 
   /// Too much was read to remember it exactly.
@@ -115,6 +152,7 @@ struct Footprint {
   /// Gives back the memory of keys that end no interval any more, or it would grow with each row of a load.
   private mutating func dropMergedKeys() {
     guard unsafe arena.sizeBytes > 4 << 20 else { return }
+    unsafe passedSizeBytes = 0
     var old = unsafe arena
     unsafe arena = unsafe Arena()
     func move(_ keys: RawList<FootprintKey>, _ intervals: RawList<FootprintInterval>) {
@@ -294,7 +332,7 @@ struct Footprint {
   mutating func coarsen() {
     unsafe merges &+= 1
     unsafe frozenIntervals = 0
-    unsafe Footprint.coarsen(&points, &intervals, to: max(1, limit / 2))
+    unsafe mergedReadPrefix = min(mergedReadPrefix, Footprint.coarsen(&points, &intervals, to: max(1, limit / 2)))
     unsafe table.removeAll()
   }
 
@@ -436,7 +474,7 @@ struct Footprint {
 
   /// Forgets what was read after a valid mark.
   mutating func truncate(to mark: Mark) {
-    if mark.isEmpty { unsafe isLost = false }
+    if mark.isEmpty { unsafe (isLost, mergedReadPrefix) = (false, .max) }
     unsafe points.truncate(to: min(points.count, mark.points))
     unsafe intervals.truncate(to: min(intervals.count, mark.intervals))
     if unsafe points.count > 8 { unsafe rebuildTable(table.count) } else { unsafe table.removeAll() }
@@ -450,6 +488,7 @@ struct Footprint {
   }
 
   mutating func removeReads() {
+    unsafe mergedReadPrefix = .max
     unsafe points.removeAll()
     unsafe intervals.removeAll()
     unsafe table.removeAll()
@@ -470,7 +509,7 @@ struct Footprint {
     } else {
       unsafe writtenIntervals.removeAll()
     }
-    unsafe mergedPrefix = .max
+    unsafe (mergedPrefix, mergedReadPrefix, passedSizeBytes) = (.max, .max, 0)
     if unsafe table.capacity > 256 { unsafe table.free() } else { unsafe table.removeAll() }
     if unsafe !keepsSmall || arena.sizeBytes > 4096 { unsafe arena.free() }
   }
@@ -481,6 +520,7 @@ struct Footprint {
   }
 
   mutating func free() {
+    unsafe mergedReadPrefix = .max
     unsafe points.free()
     unsafe intervals.free()
     unsafe arena.free()

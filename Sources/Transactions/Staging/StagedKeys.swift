@@ -47,11 +47,16 @@ struct StagedKeys {
   @inline(never)
   private mutating func dropRepeats(_ footprint: inout Footprint) {
     guard var all = known.take() else { return }
-    var last = [[UInt8]: Bool](minimumCapacity: all.count)
-    all = all.filter { last.updateValue($0.isDeletion, forKey: $0.key) != $0.isDeletion }
+    var keyCount = all.count
+    // Those of a load ascend, and so do not repeat.
+    if !all.indices.dropFirst().allSatisfy({ all[$0 - 1].key.lexicographicallyPrecedes(all[$0].key) }) {
+      var last = [[UInt8]: Bool](minimumCapacity: all.count)
+      all = all.filter { last.updateValue($0.isDeletion, forKey: $0.key) != $0.isDeletion }
+      keyCount = last.count
+    }
     distinctCount = all.count
     // Keys that are put and deleted in turn take memory for each turn.
-    guard unsafe last.count > footprint.limit || all.count / 4 > footprint.limit else { return known = all }
+    guard unsafe keyCount > footprint.limit || all.count / 4 > footprint.limit else { return known = all }
     for write in all { unsafe withBytes(write.key) { unsafe footprint.addWritten(from: $0, through: $0) } }
   }
 
