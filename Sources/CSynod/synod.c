@@ -144,8 +144,8 @@ const int synod_o_dsync = O_DSYNC;
 
 int synod_open_file(const char *path, int flags, unsigned mode) { return open(path, flags, (mode_t)mode); }
 
-int synod_write_out(int fd, int64_t offset, int64_t count) {
-  const unsigned how = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+int synod_write_out(int fd, int64_t offset, int64_t count, int waits) {
+  const unsigned how = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | (waits ? SYNC_FILE_RANGE_WAIT_AFTER : 0);
   int result;
   do result = sync_file_range(fd, offset, count, how);
   while (result < 0 && errno == EINTR);

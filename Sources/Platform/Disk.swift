@@ -72,6 +72,8 @@ package protocol DiskFile: AnyObject, Sendable {
   /// Hands what was written in `range` to the device, and returns when it has it: not durable, but a sync, of this file or of
   /// another, has that much less to do. A failure counts as one of `sync`.
   func writeOut(_ range: Range<UInt64>) throws(DiskError)
+  /// The same, but waits only for what of `range` was on its way to the device already.
+  func beginWriteOut(_ range: Range<UInt64>) throws(DiskError)
   /// Tells the system that it need not keep in memory what was written out in `range`.
   func forget(_ range: Range<UInt64>)
   /// fdatasync: everything written so far is durable, and so is the size.
@@ -89,6 +91,7 @@ package protocol DiskFile: AnyObject, Sendable {
 
 extension DiskFile {
   package func writeOut(_ range: Range<UInt64>) throws(DiskError) {}
+  package func beginWriteOut(_ range: Range<UInt64>) throws(DiskError) {}
   package func forget(_ range: Range<UInt64>) {}
   package var isFilled: Bool { true }
 

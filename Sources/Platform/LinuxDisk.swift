@@ -176,9 +176,12 @@ final class LinuxFile: DiskFile {
     if !isDirect { try sync() }
   }
 
-  func writeOut(_ range: Range<UInt64>) throws(DiskError) {
+  func writeOut(_ range: Range<UInt64>) throws(DiskError) { try writeOut(range, waits: true) }
+  func beginWriteOut(_ range: Range<UInt64>) throws(DiskError) { try writeOut(range, waits: false) }
+
+  private func writeOut(_ range: Range<UInt64>, waits: Bool) throws(DiskError) {
     guard !range.isEmpty else { return }
-    let code = synod_write_out(number, Int64(range.lowerBound), Int64(range.count))
+    let code = synod_write_out(number, Int64(range.lowerBound), Int64(range.count), waits ? 1 : 0)
     // File systems that cannot do it leave it to the sync.
     guard code == 0 || code == ENOSYS || code == EINVAL || code == ESPIPE else {
       throw DiskError(errno: code, operation: "sync", path: path)

@@ -33,8 +33,9 @@ int synod_open_file(const char *path, int flags, unsigned mode);
 extern const int synod_o_direct, synod_o_dsync;
 /// MADV_POPULATE_WRITE (Linux 5.14), which older headers lack.
 extern const int synod_populate_write;
-/// sync_file_range(2): writes out what is dirty in the range and waits for it; 0 or errno.
-int synod_write_out(int fd, int64_t offset, int64_t count);
+/// sync_file_range(2): waits for what of the range is being written, writes out what is dirty, and with `waits` waits for that,
+/// too; 0 or errno.
+int synod_write_out(int fd, int64_t offset, int64_t count, int waits);
 /// fallocate(2) with the keep-size flag off; 0 or errno.
 int synod_fallocate(int fd, int64_t offset, int64_t count);
 /// Whether the file has no hole and no extent that was allocated and never written; true where the file system cannot tell.

@@ -8,7 +8,7 @@ internal import Synchronization
 // waits for them. So who writes tables rests after each step, as long as the step took, and a commit finds the device free
 // more often than not. Only while somebody commits: nobody gains from a rest otherwise, least of all a large transaction, whose
 // parts wait for the flush. And only while flush and compaction keep up: where memtables wait, resting longer would stop
-// writers altogether.
+// writers altogether. When nobody has committed for a while, the next step is computed as the device takes the last.
 //
 // The same goes for the processor. A table is tenths of a second of computing, and the scheduler lets a thread go on for its
 // slice, some 3 ms, before it gives one that woke up its turn; a commit has half a dozen such turns. So who builds a table
@@ -21,6 +21,10 @@ package final class Pace: Sendable {
   private let isUrgent: @Sendable () -> Bool
   private let lastProgress = Atomic<UInt64>(0)
   private let stagedParts = Atomic<UInt64>(0)
+  /// How many more steps must pass without a commit until it `isQuiet`.
+  private let waryCount = Atomic(0)
+  /// Some tens of milliseconds.
+  package static let warySteps = 16
   private let restedTimes = Atomic<UInt64>(0)
   /// Longer than this nobody rests at a time: the step waited for something else.
   private static let longestRestNanoseconds: UInt64 = 20_000_000
@@ -45,11 +49,19 @@ package final class Pace: Sendable {
   /// One of the next commits is a part of a large transaction.
   package func expectStagedPart() { stagedParts.wrappingAdd(1, ordering: .relaxed) }
 
+  /// Whether no commit is to be expected, so that the device may be kept busy.
+  var isQuiet: Bool { waryCount.load(ordering: .relaxed) <= 0 }
+
   /// Rests after a step of writing that took so long, if that is worth while.
   package func rest(after nanoseconds: UInt64) {
     let all = progress()
     let current = all - min(all, stagedParts.load(ordering: .relaxed))
-    guard lastProgress.max(current, ordering: .relaxed).oldValue < current, !isUrgent() else { return }
+    guard lastProgress.max(current, ordering: .relaxed).oldValue < current else {
+      waryCount.subtract(1, ordering: .relaxed)
+      return
+    }
+    waryCount.store(Self.warySteps, ordering: .relaxed)
+    guard !isUrgent() else { return }
     restedTimes.wrappingAdd(1, ordering: .relaxed)
     let word = FutexWord()
     word.wait(while: word.load(), timeoutNanoseconds: max(1, min(nanoseconds, Self.longestRestNanoseconds)))

@@ -5,10 +5,6 @@ package import Platform
 ///
 /// One thread. After `finish` the file's bytes are durable; its name is so only after `syncDirectory`, which is the
 /// caller's. After an error the file is worthless: `abandon`.
-///
-/// The file goes to the device in small steps, with rests between them while others commit, and is synced every few. A commit
-/// waits for whatever the device is doing at that moment, and its own sync for all that the device has to make durable: a
-/// whole table at once was a stall of up to 0.8 s (docs/performance.md).
 package final class TableBuilder {
   package let path: String
   package let number: UInt64
@@ -36,9 +32,8 @@ package final class TableBuilder {
 
   /// Not written yet; `written` bytes are in the file before it.
   private var output = ByteWriter()
-  private var written: UInt64 = 0
-  /// Of these, what was written since the last sync.
-  private var unsyncedSizeBytes = 0
+  private var steps: StepWriter
+  private var written: UInt64 { steps.written }
   private var block = ByteWriter()
   private var scratch = ByteWriter()
   /// How many data blocks in a row have stayed as they were.
@@ -78,6 +73,7 @@ package final class TableBuilder {
     abridged = AbridgedLeafBuilder(options)
     longSizeBytes = options.abridger?.leastSizeBytes ?? .max
     do throws(DiskError) { file = try disk.open(path, .create) } catch { throw .disk(error) }
+    steps = StepWriter(file, options: options, pace: pace)
     metadata.number = number
   }
 
@@ -389,37 +385,8 @@ package final class TableBuilder {
   }
 
   private func writeOutput() throws(StorageError) {
-    do throws(DiskError) {
-      // In steps: one block may be as long as the longest value.
-      var start = 0
-      while start < output.count {
-        let began = LinuxClock().bootNanoseconds
-        let end = min(output.count, start + options.writeStepSizeBytes)
-        try write(start..<end)
-        start = end
-        pace?.rest(after: LinuxClock().bootNanoseconds &- began)
-      }
-    } catch { throw .disk(error) }
+    do throws(DiskError) { try steps.append(output.bytes) } catch { throw .disk(error) }
     output.removeAll()
     if output.bytes.capacity > 16 << 20 { output = ByteWriter() }
-  }
-
-  /// Writes one step.
-  private func write(_ part: Range<Int>) throws(DiskError) {
-    var failure: DiskError?
-    unsafe output.bytes.withUnsafeBytes { bytes in
-      do throws(DiskError) {
-        unsafe try file.write(UnsafeRawBufferPointer(rebasing: bytes[part]), at: written)
-      } catch { failure = error }
-    }
-    if let failure { throw failure }
-    let end = written + UInt64(part.count)
-    // Whole pages: what follows goes into the last one.
-    try file.writeOut(written & ~4095..<end & ~4095)
-    written = end
-    unsyncedSizeBytes += part.count
-    guard unsyncedSizeBytes >= options.syncStepSizeBytes else { return }
-    try file.sync()
-    unsyncedSizeBytes = 0
   }
 }
