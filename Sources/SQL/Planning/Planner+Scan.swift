@@ -109,7 +109,10 @@ extension Planner {
       case let part = isReadToEnd ? .infinity : max(limit ?? 1, 1) / resulting,
       let path = path(trying: openIndex, request, expected: part * chosen.cost)
     {
-      (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(conditions))
+      // The table's own bounds refuse no row that is read, and those of a race are dear to test.
+      let last = path.listing?.racesTable == true ? chosen.path.conditions : []
+      let tests = conditions.filter { !last.has($0) } + conditions.filter(last.has)
+      (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(tests))
       // A second plan is tried when the first has cost as much, and given up if it costs more.
       if isSecond { chosen.cost = Cost.leastRows }
     }

@@ -78,6 +78,7 @@ import Testing
       "SELECT (SELECT count(name) FROM t WHERE id > (SELECT last FROM sync) AND id + last < 0 AND made > 1 / last) FROM sync",
     ] {
       #expect(plan(query).contains("Lists") && session.lines(query) == ["count", "0"], "\(plan(query))")
+      #expect(plan(query).contains(#/Filter: .*made >.* AND \(id [<>] \(SubPlan/#), "\(plan(query))")
     }
   }
 
