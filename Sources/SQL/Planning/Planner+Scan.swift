@@ -109,8 +109,8 @@ extension Planner {
       case let part = isReadToEnd ? .infinity : max(limit ?? 1, 1) / resulting,
       let path = path(trying: openIndex, request, expected: part * chosen.cost)
     {
-      // The table's own bounds refuse no row that is read, and those of a race are dear to test.
-      let last = path.listing?.racesTable == true ? chosen.path.conditions : []
+      // The table's own bounds refuse no row that is read, and those of a race are dear to test. Policies stay first.
+      let last = path.listing?.racesTable == true && scan.guards.isEmpty ? chosen.path.conditions : []
       let tests = conditions.filter { !last.has($0) } + conditions.filter(last.has)
       (chosen.path, chosen.filter) = (path, TypedExpression.conjunction(tests))
       // A second plan is tried when the first has cost as much, and given up if it costs more.
