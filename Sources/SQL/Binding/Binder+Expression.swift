@@ -65,7 +65,7 @@ extension Binder {
     case .array(let elements): return try array(elements, nil, scope, clause, at: position)
     case .row(let elements, _):
       // What has no type yet gets that of a field, should this become a value of a composite type.
-      let parts = try bind(expandingRows(elements, scope, clause), scope, clause)
+      let parts = try bind(fields: elements, scope, clause)
       for part in parts { if case .parameter(let n) = part.node { rowParameters.insert(n) } }
       return TypedExpression(.row(parts), .record, at: position)
     case .cast(let operand, let name, _):
@@ -258,13 +258,12 @@ extension Binder {
     }
     if case .row(let a, _) = left.kind {
       if case .row(let b, _) = right.kind {
-        return try compare(
-          try bind(expandingRows(a, scope, clause), scope, clause),
-          try bind(expandingRows(b, scope, clause), scope, clause))
+        return try compare(try bind(fields: a, scope, clause), try bind(fields: b, scope, clause))
       }
       if case .subquery(let query) = right.kind {
-        let values = try rowSubquery(query, count: a.count, scope, clause, at: position)
-        return try compare(try bind(a, scope, clause), values)
+        let fields = try expandingRows(a, scope, clause)
+        let values = try rowSubquery(query, count: fields.count, scope, clause, at: position)
+        return try compare(try bind(fields, scope, clause), values)
       }
     }
     let (a, b) = (try bind(left, scope, clause), try bind(right, scope, clause))
@@ -321,7 +320,7 @@ extension Binder {
     if case .row(let elements, _) = operand.kind, !elements.isEmpty {
       // A row is null when all its fields are, and not null when none is.
       var tests: [TypedExpression] = []
-      for element in try bind(elements, scope, clause) {
+      for element in try bind(fields: elements, scope, clause) {
         tests.append(TypedExpression(.isNull(try resolver.settle(element), negated: negated), .bool, at: position))
       }
       return try resolver.and(tests, at: position)
@@ -356,13 +355,13 @@ extension Binder {
     at position: Int?
   ) throws(SQLError) -> TypedExpression {
     if case .row(let left, _) = operand.kind {
-      let bound = try bind(left, scope, clause)
+      let bound = try bind(fields: left, scope, clause)
       var tests: [TypedExpression] = []
       for item in list {
         guard case .row(let right, _) = item.kind else {
           throw SQLError(.syntaxError, "unequal number of entries in row expressions", position: place(item.position))
         }
-        tests.append(try resolver.rowCompare("=", bound, try bind(right, scope, clause), at: position))
+        tests.append(try resolver.rowCompare("=", bound, try bind(fields: right, scope, clause), at: position))
       }
       let any = tests.count == 1 ? tests[0] : try resolver.or(tests, at: position)
       return negated ? try resolver.not(any, at: position) : any

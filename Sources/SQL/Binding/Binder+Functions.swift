@@ -92,7 +92,7 @@ extension Binder {
     case .aggregate(let function):
       let isListOfRows = takesRow && name == "json_agg" && arguments[0].type.id == .json
       return try aggregateCall(
-        isListOfRows ? JSONRecords.rowList : function, resolved, call, scope, clause, at: position)
+        isListOfRows ? JSONRecords.rowList : function, resolved, written: arguments, call, scope, clause, at: position)
     }
   }
 
@@ -152,9 +152,10 @@ extension Binder {
 
   // MARK: Aggregates and windows
 
+  /// - Parameter written: the arguments before they were converted for the function.
   private func aggregateCall(
-    _ function: AggregateFunction, _ resolved: ResolvedCall, _ call: Syntax.FunctionCall, _ scope: Scope,
-    _ clause: Clause, at position: Int?
+    _ function: AggregateFunction, _ resolved: ResolvedCall, written: [TypedExpression], _ call: Syntax.FunctionCall,
+    _ scope: Scope, _ clause: Clause, at position: Int?
   ) throws(SQLError) -> TypedExpression {
     var filter: TypedExpression?
     if let syntax = call.filter { filter = try condition(syntax, scope, .filter, "FILTER") }
@@ -173,10 +174,17 @@ extension Binder {
     var order: [SortKey] = []
     for item in call.orderBy { order.append(try sortKey(item, try bind(item.expression, scope, .aggregateArgument))) }
     if call.distinct {
-      for key in order where !resolved.arguments.contains(where: { $0.isSame(as: key.expression) }) {
-        throw SQLError(
-          .invalidColumnReference,
-          "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list", position: position)
+      for (index, key) in order.enumerated()
+      where !resolved.arguments.contains(where: { $0.isSame(as: key.expression) }) {
+        guard written.count == resolved.arguments.count,
+          let place = written.firstIndex(where: { $0.isSame(as: key.expression) })
+        else {
+          throw SQLError(
+            .invalidColumnReference,
+            "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list", position: position)
+        }
+        // It stands for the argument, as that is converted.
+        order[index].expression = resolved.arguments[place]
       }
     }
     let bound = AggregateCall(

@@ -30,16 +30,16 @@ extension Binder {
     _ rows: Syntax.ValueRows, _ scope: Scope, _ clause: Clause
   ) throws(SQLError) -> BoundQuery {
     var bound: [[TypedExpression]] = []
-    let width = rows.width
-    for row in rows {
-      guard row.count == width else {
+    for written in rows {
+      let row = try expandingRows(written, scope, clause)
+      guard row.count == bound.first?.count ?? row.count else {
         throw SQLError(
           .syntaxError, "VALUES lists must all be the same length", position: row.first.flatMap { place($0.position) })
       }
       bound.append(try bind(row, scope, clause))
     }
     var columns: [OutputColumn] = []
-    for column in 0..<width {
+    for column in bound.first?.indices ?? 0..<0 {
       let (unified, type) = try resolver.unify(bound.map { $0[column] }, "VALUES")
       for row in bound.indices { bound[row][column] = unified[row] }
       let slot = newSlot(type)

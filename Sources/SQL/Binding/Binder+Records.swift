@@ -91,6 +91,11 @@ extension Binder {
     return result
   }
 
+  /// What is written between the parentheses of a row.
+  func bind(fields: [Syntax.Expression], _ scope: Scope, _ clause: Clause) throws(SQLError) -> [TypedExpression] {
+    try bind(expandingRows(fields, scope, clause), scope, clause)
+  }
+
   /// What `(operand).*` stands for.
   func fields(
     ofOperand operand: Syntax.Expression, _ scope: Scope, _ clause: Clause

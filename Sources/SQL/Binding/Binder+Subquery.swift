@@ -65,7 +65,7 @@ extension Binder {
   ) throws(SQLError) -> TypedExpression {
     var tests: [TypedExpression]
     if case .row(let parts, _) = left.kind {
-      tests = try bind(parts, scope, clause)
+      tests = try bind(fields: parts, scope, clause)
     } else {
       tests = [try bind(left, scope, clause)]
     }
