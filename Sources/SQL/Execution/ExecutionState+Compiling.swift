@@ -15,9 +15,12 @@ extension ExecutionState {
     }
   }
 
-  func compile(condition: TypedExpression, round: Round? = nil) throws(SQLError) -> CompiledExpression {
+  /// - Parameter note: is told of each part that is kept.
+  func compile(
+    condition: TypedExpression, round: Round? = nil, note: (SteadyValue.Part) -> Void = { _ in }
+  ) throws(SQLError) -> CompiledExpression {
     let hashed = try ElementSet.hashing(in: condition, self)
     return try CompiledExpression(
-      try SteadyValue.keeping(in: hashed, self, round: round, isCondition: true), asCondition: true)
+      try SteadyValue.keeping(in: hashed, self, round: round, isCondition: true, note: note), asCondition: true)
   }
 }

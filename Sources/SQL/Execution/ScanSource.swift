@@ -17,6 +17,8 @@ class TableSource: EvaluatingSource {
   final let base: FrameSlot
   final let keySlot: FrameSlot
   final let filter: CompiledExpression?
+  /// The parts of the filter that are the same for all rows.
+  final let steadyParts: [SteadyValue.Part]
   /// From one opening to the next.
   private final let round: Round?
   final let filterPlaces: [Int]
@@ -30,7 +32,7 @@ class TableSource: EvaluatingSource {
   @exclusivity(unchecked) final var transaction: Transaction
   /// What it asks the store for: see LongRows.swift.
   final let abridged: AbridgedReading
-  fileprivate final var longRows: LongRows?
+  private(set) final var longRows: LongRows?
   /// What it has spent on finding rows, as the planner counts; whoever wants to know resets it.
   @safe @exclusivity(unchecked) final var effort = 0.0
   /// The cursor that rows come from, if they are not fetched by their keys.
@@ -43,9 +45,12 @@ class TableSource: EvaluatingSource {
     keySlot = plan.scan.keySlot ?? -1
     let round = plan.filter == nil || plan.path.isPoint ? nil : Round(over: plan.scan.slots)
     self.round = round
+    var parts: [SteadyValue.Part] = []
     filter = try plan.filter.map { (f) throws(SQLError) in
-      round == nil ? try CompiledExpression(f, asCondition: true) : try state.compile(condition: f, round: round)
+      guard let round else { return try CompiledExpression(f, asCondition: true) }
+      return try state.compile(condition: f, round: round) { parts.append($0) }
     }
+    steadyParts = parts
     filterFetches = plan.filter.map { $0.hasSubplan || $0.callsUsersFunction || $0.callsVolatile } ?? false
     filterPlaces = plan.filterPlaces
     otherPlaces = plan.otherPlaces
@@ -302,181 +307,6 @@ final class KeyListSource: TableSource {
   override func close() {
     keys = []
     ahead.close()
-  }
-}
-
-/// The rows of a table in key order, within bounds; from the cursor by batches.
-final class TableScanSource: TableSource {
-  var blocks: BlockSample?
-  private var isWhole = true
-  private var ranges: [KeyRange] = []
-  private var cursor = ScanCursor()
-  private var nextRange = 0
-  private var seen = 0
-  /// The batch, how many rows are in it, and how many of them were looked at.
-  private let rows = RowBatch()
-  @exclusivity(unchecked) private var rowCount = 0
-  @exclusivity(unchecked) private var position = 0
-  /// Whether the cursor must know how far it was read at any time.
-  @exclusivity(unchecked) private var isRemembering = false
-  /// What is kept for the planner, of a scan of the whole table.
-  private var sample: RowSample?
-  @safe @exclusivity(unchecked) private var sieve: RowSieve
-  @safe @exclusivity(unchecked) private var isSifted: Bool
-  private var joinPlaces: [Int] = []
-  /// How many rows of the batch the sieve has let through, and how many of those were looked at.
-  @safe @exclusivity(unchecked) private var passedCount = 0
-  @safe @exclusivity(unchecked) private var passedPosition = 0
-
-  override init(_ state: ExecutionState, _ plan: ScanPlan, transaction: Transaction) throws(SQLError) {
-    let sieve = RowSieve(plan.filter, plan.scan.table.layout, base: plan.scan.base)
-    isSifted = !sieve.isEmpty
-    self.sieve = sieve
-    try super.init(state, plan, transaction: transaction)
-  }
-
-  func sift(by keys: JoinKeys) {
-    for (slot, key) in keys.wanted.reversed() where plan.scan.columnSlots.contains(slot) {
-      guard sieve.add(key.filter, of: slot - base, layout) else { continue }
-      (key.isTaken, isSifted) = (true, true)
-      if !joinPlaces.contains(slot - base) { joinPlaces.append(slot - base) }
-    }
-  }
-
-  override var told: [String] {
-    joinPlaces.isEmpty
-      ? [] : ["Join Keys: " + joinPlaces.map { plan.scan.table.columns[$0].name }.joined(separator: ", ")]
-  }
-
-  override func open() throws(SQLError) {
-    try begin()
-    pause()
-    // An older version is read in a transaction of its own.
-    if plan.scan.asOf != nil { cursor.close() }
-    sample = nil
-    let pieces = blocks?.pieces[plan.scan.table.storage]
-    isWhole = pieces == nil && !plan.path.hasBounds
-    if isWhole {
-      ranges = [KeySpace.range(plan.scan.table.storage)]
-      if plan.scan.asOf == nil, state.services.statistics.wantsSample(plan.scan.table.storage) { sample = RowSample() }
-    } else {
-      ranges = if let pieces { pieces } else { unsafe try bounds.ranges(frame, &context) }
-      if plan.path.reverse { ranges.reverse() }
-    }
-    nextRange = 0
-    seen = 0
-  }
-
-  /// Right after `open`: the rows from a key on come first, and then those before it.
-  func wrap(around key: [UInt8]) {
-    guard ranges.count == 1, case let range = ranges[0], range.lower.lexicographicallyPrecedes(key),
-      range.upper.map({ key.lexicographicallyPrecedes($0) }) != false
-    else { return }
-    ranges = [KeyRange(lower: key, upper: range.upper), KeyRange(lower: range.lower, upper: key)]
-    (isWhole, sample) = (false, nil)
-  }
-
-  override func next() throws(SQLError) -> Bool {
-    while true {
-      while unsafe position < rowCount {
-        var place = unsafe position
-        var isCertain = false
-        if isSifted {
-          guard passedPosition < passedCount else { break }
-          let passed = sieve[passedPosition]
-          passedPosition &+= 1
-          (place, isCertain) = (Int(passed.place), passed.isCertain)
-        }
-        unsafe position = place &+ 1
-        arena.reset()
-        try tick()
-        guard try accept(unsafe Bytes(rows.value(place)), isCertain: isCertain) else { continue }
-        // There are rows of a batch only while there is the cursor that gave them.
-        if unsafe isRemembering { unsafe cursor.current.unsafelyUnwrapped.taken = unsafe position }
-        if keySlot >= 0 { frame[keySlot] = Value(unsafe Bytes(rows.key(place))) }
-        return true
-      }
-      guard try refill() else { return false }
-    }
-  }
-
-  override var rowCursor: TransactionCursor? { cursor.current }
-  override var isCountable: Bool { filter == nil }
-
-  override func countRows() throws(SQLError) -> Int {
-    var count = 0
-    repeat {
-      count += unsafe rowCount - position
-      unsafe position = unsafe rowCount
-    } while try refill()
-    return count
-  }
-
-  /// The next batch; false after the last.
-  private func refill() throws(SQLError) -> Bool {
-    while true {
-      guard let cursor = cursor.current else {
-        guard try advance() else { return false }
-        continue
-      }
-      try state.stop.check()
-      // The rows of the last batch that were passed over count as read.
-      cursor.taken = unsafe rowCount
-      let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: rows, withKeys: keySlot >= 0)
-      }
-      unsafe position = 0
-      unsafe rowCount = count
-      seen &+= count
-      effort += Double(count) * (isSifted ? 0.5 : 1)
-      if sample != nil { for row in 0..<count { sample!.offer(unsafe Bytes(rows.value(row))) } }
-      if isSifted {
-        passedPosition = 0
-        unsafe sieve.bind(around: frame.base)
-        passedCount = unsafe sieve.sift(rows.allValues, context)
-        effort += Double(passedCount) / 2
-        if passedCount < count { longRows?.noteSpared(count - passedCount, self) }
-        try tick(Int32(count - passedCount))
-      }
-      if count > 0 { return true }
-      self.cursor.rest(isLast: isWhole)
-      try tellStatistics()
-    }
-  }
-
-  /// At the end: a scan of the whole table has counted it.
-  private func tellStatistics() throws(SQLError) {
-    guard isWhole, plan.scan.asOf == nil else { return }
-    let table = plan.scan.table
-    if let sample, seen > 0, state.services.statistics.wantsSample(table.storage, rows: seen) {
-      state.services.statistics.set(table.storage, try TableStatistics(rows: Double(seen), sample, of: table))
-    } else {
-      state.services.statistics.observed(table.storage, rows: seen)
-    }
-    sample = nil
-  }
-
-  private func advance() throws(SQLError) -> Bool {
-    guard nextRange < ranges.count else { return false }
-    let range = ranges[nextRange]
-    nextRange += 1
-    try spend(Planner.Cost.seek)
-    try sqlErrors { () throws(TransactionError) in
-      _ = unsafe try cursor.open(range, transaction, reverse: plan.path.reverse, abridged: abridged)
-    }
-    unsafe isRemembering = cursor.current!.isRemembering
-    return true
-  }
-
-  private func pause() {
-    if let cursor = cursor.current { cursor.taken = unsafe position }
-    cursor.rest(isLast: isWhole)
-    unsafe position = 0
-    unsafe rowCount = 0
-  }
-
-  override func close() {
-    pause()
-    cursor.close()
   }
 }
 

@@ -3,7 +3,7 @@
 // those branches wrong; here a whole number decides nothing but a count.
 //
 // 1. A row is held back only if a comparison that the condition needs is false for it, a join has no partner for it, or the
-//    column of either is null.
+//    column of either is null. IS NULL and IS NOT NULL count as comparisons that a null decides like any value.
 // 2. A row that is let through is *certain* if the condition is nothing but these comparisons, and none of their columns is null.
 //    Of the others the evaluator decides; so it does of rows that are older than the last column, or damaged.
 
@@ -31,9 +31,10 @@
   private var joins: [Join] = []
   /// The bounds of one test after another, and what keeps the constants among them.
   private var bounds: [Value] = []
-  private let constants: ConstantPool?
+  private var constants: ConstantPool?
   private var parameters: [(bound: Int, number: Int)] = []
   private var outerColumns: [(bound: Int, number: Int)] = []
+  private var givenValues: [(bound: Int, number: Int)] = []
   /// The condition has no other parts.
   private var isWhole = true
   /// The tested columns among the bits of a row's nulls; nil where some lie beyond the first word.
@@ -41,28 +42,37 @@
   private let shape: SievedRow.Shape
   @usableFromInline var passed = unsafe UnsafeMutableBufferPointer<Passed>(start: nil, count: 0)
 
-  /// - Parameter base: the number that the table's first column has in `condition`.
-  package init(_ condition: TypedExpression?, _ layout: RowLayout, base: Int) {
-    shape = SievedRow.Shape(layout)
-    var parts = condition.map { [$0] } ?? []
+  package init(_ layout: RowLayout) { shape = SievedRow.Shape(layout) }
+
+  /// Holds back rows that `condition` cannot hold for. Once for a sieve.
+  ///
+  /// - Parameters:
+  ///   - base: the number that the table's first column has in `condition`.
+  ///   - given: numbers the parts of it whose values `bind` will be given.
+  package mutating func add(
+    _ condition: TypedExpression, _ layout: RowLayout, base: Int, given: (TypedExpression) -> Int? = { _ in nil }
+  ) {
+    precondition(tests.isEmpty)
+    var parts = [condition]
     var (quick, slow) = ([SieveTest](), [SieveTest]())
     while let part = parts.popLast() {
       if case .and(let more) = part.node {
         parts += more.reversed()
-      } else if let test = SieveTest(part, layout, base: base) {
-        if test.column.isVariable { slow.append(test) } else { quick.append(test) }
+      } else if let test = SieveTest(part, layout, base: base, given: given) {
+        if test.isQuick { quick.append(test) } else { slow.append(test) }
       } else {
         isWhole = false
       }
     }
     tests = quick + slow
-    let given = tests.flatMap(\.bounds)
-    let pool = given.isEmpty ? nil : ConstantPool(given.map { $0.constantValue ?? .null })
+    let all = tests.flatMap(\.bounds)
+    let pool = all.isEmpty ? nil : ConstantPool(all.map { $0.constantValue ?? .null })
     constants = pool
-    for (index, bound) in given.enumerated() {
+    for (index, bound) in all.enumerated() {
       bounds.append(pool?[index] ?? .null)
       if case .parameter(let number) = bound.node { parameters.append((index, number)) }
       if case .column(let number) = bound.node { outerColumns.append((index, number)) }
+      if let number = given(bound) { givenValues.append((index, number)) }
     }
     let places = tests.flatMap(\.places)
     testedColumns = places.contains { $0 >= UInt32.bitWidth } ? nil : places.reduce(0) { $0 | 1 << $1 }
@@ -91,6 +101,18 @@
     for (bound, number) in outerColumns { bounds[bound] = unsafe row[number] }
   }
 
+  /// Before each `sift`: takes over what is `given`, by its number. Comparisons with what is not known yet are left to the
+  /// evaluator. Returns whether any is known.
+  package mutating func bind(given value: (Int) -> Value?) -> Bool {
+    var hasAny = false
+    for (bound, number) in givenValues {
+      let known = value(number)
+      bounds[bound] = known ?? .null
+      hasAny = hasAny || known != nil
+    }
+    return hasAny
+  }
+
   /// Tries up to 65,535 rows, and returns how many it lets through.
   @unsafe package mutating func sift(_ rows: Rows, _ context: borrowing EvaluationContext) -> Int {
     precondition(rows.count <= Int(UInt16.max))
@@ -102,11 +124,12 @@
     unsafe begin(rows, mayBeCertain: isWhole && isBound)
     var count = rows.count
     for index in joins.indices { count = unsafe sift(rows, count, byJoin: index) }
-    guard isBound else { return count }
     var first = 0
     for index in tests.indices where count > 0 {
       let end = first + tests[index].bounds.count
-      count = unsafe sift(rows, count, by: tests[index], first..<end)
+      if isBound || !bounds[first..<end].contains(where: \.isNull) {
+        count = unsafe sift(rows, count, by: tests[index], first..<end)
+      }
       first = end
     }
     return count
@@ -173,6 +196,15 @@
     case .number:
       let bound = bounds[own.lowerBound].int
       return unsafe keep(rows, count) { holds($0.number(column), bound) }
+    case .numbers:
+      // Eight in any case, so that the processor compares them at once.
+      var list = SIMD8(repeating: bounds[own.lowerBound].int)
+      for index in own { list[index - own.lowerBound] = bounds[index].int }
+      return unsafe keep(rows, count) { holds(0, any(list .== $0.number(column)) ? 0 : 1) }
+    case .float:
+      let bound = Self.rank(bounds[own.lowerBound].double)
+      return unsafe keep(rows, count) { holds(Self.rank($0.float(column)), bound) }
+    case .null(let place): return unsafe keep(rows, count) { holds(0, $0.isNull(place) ? 0 : 1) }
     case .columns(let other): return unsafe keep(rows, count) { holds($0.number(column), $0.number(other)) }
     case .bytes:
       return unsafe keep(rows, count) { row in
@@ -193,6 +225,13 @@
         return holds(Int64(Numeric.compare(value, bound)), 0)
       }
     }
+  }
+
+  /// Ascends as SQL orders floats: the two zeros are equal, and so are all NaNs, behind everything else.
+  @inline(__always)
+  private static func rank(_ value: Double) -> Int64 {
+    let size = Int64(truncatingIfNeeded: value.bitPattern) & .max
+    return value.isNaN ? .max : value.sign == .minus ? 0 &- size : size
   }
 
   /// The same number with more decimals, if it stays small: those of one scale compare as integers.
@@ -258,6 +297,22 @@
     if column.storage == .int64 { return Int64(littleEndian: unsafe place.loadUnaligned(as: Int64.self)) }
     if column.storage == .int16 { return Int64(Int16(littleEndian: unsafe place.loadUnaligned(as: Int16.self))) }
     return unsafe place.load(as: UInt8.self) != 0 ? 1 : 0
+  }
+
+  @inline(__always)
+  func float(_ column: RowLayout.Column) -> Double {
+    let place = unsafe fixed + Int(column.place)
+    if column.storage == .float64 {
+      return Double(bitPattern: UInt64(littleEndian: unsafe place.loadUnaligned(as: UInt64.self)))
+    }
+    return Double(Float(bitPattern: UInt32(littleEndian: unsafe place.loadUnaligned(as: UInt32.self))))
+  }
+
+  /// Without a branch: a row that has no bitmap is asked for a byte of its header, which counts for nothing.
+  @inline(__always)
+  func isNull(_ place: Int) -> Bool {
+    let hasBitmap = unsafe row[0] >> 4 & 1
+    return unsafe row[Int(hasBitmap) &* (3 &+ place >> 3)] &>> UInt8(truncatingIfNeeded: place & 7) & hasBitmap != 0
   }
 
   /// Nil for a variable column of a row that is abridged, has wide ends, or is damaged.

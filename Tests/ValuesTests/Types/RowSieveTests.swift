@@ -3,7 +3,9 @@ import Testing
 import Values
 
 @Suite struct RowSieveTests {
-  private static let types: [SQLType] = [.int2, .text, .int4, .bool, .int8, .numeric, .text, .uuid, .int4, .int2]
+  private static let types: [SQLType] = [
+    .int2, .text, .int4, .bool, .int8, .numeric, .text, .uuid, .int4, .float4, .float8, .int2,
+  ]
   /// Before the table's columns lie those of a row around it, of the same types.
   private static let base = types.count
 
@@ -28,6 +30,11 @@ import Values
       let isLong = Int.random(in: 0..<100, using: &dice) == 0
       let text = isLong ? String(repeating: "a", count: 65537) : ["", "a", "ab", "ac"].randomElement(using: &dice)!
       return Datum(Value(arena.copy(text)))
+    case .float4, .float8:
+      let numbers = [
+        0, -0.0, .nan, -.nan, .infinity, -.infinity, -1.5, -1, 1, 1.5, Double(Float.leastNonzeroMagnitude),
+      ]
+      return Datum(Value(numbers.randomElement(using: &dice)!))
     case .numeric:
       let numbers = [(0, 0), (1, 0), (100, 2), (-15, 1), (1, 18), (Int64.max, 0)].map { Value(mantissa: $0, scale: $1) }
       return Datum((numbers + [.numericNaN, Numeric.fromInt(.min, arena)]).randomElement(using: &dice)!)
@@ -40,16 +47,23 @@ import Values
     let (type, choice) = (types[place], Int.random(in: 0..<4, using: &dice))
     let column = TypedExpression.column(base + place, type)
     if type == .bool, choice < 2 { return choice == 0 ? column : TypedExpression(.not(column), .bool) }
+    if Int.random(in: 0..<6, using: &dice) == 0 { return TypedExpression(.isNull(column, negated: choice > 0), .bool) }
     var other = TypedExpression.constant(datum(type, &dice), type)
-    if type == .text, choice < 2, case .call(let equal, _) = try resolver.operatorCall("=", column, other, at: nil).node
+    if type == .text || ValueOrder(type.id)?.kind == .int && Bool.random(using: &dice), choice < 2,
+      case .call(let equal, _) = try resolver.operatorCall("=", column, other, at: nil).node
     {
-      let last = TypedExpression.constant(Bool.random(using: &dice) ? .null : datum(type, &dice), type)
-      return TypedExpression(.inList(column, [other, last], comparison: equal, negated: choice == 0), .bool)
+      let odd = [TypedExpression.constant(.null, type), column, .column(place, type), other]
+      let more = (0..<[0, 0, 1, 6, 7].randomElement(using: &dice)!).map { _ in
+        TypedExpression.constant(datum(type, &dice), type)
+      }
+      let list = ([other, odd.randomElement(using: &dice)!] + more).shuffled(using: &dice)
+      return TypedExpression(.inList(column, list, comparison: equal, negated: choice == 0), .bool)
     }
     if ValueOrder(type.id)?.kind == .int, choice < 2 {
       other = choice == 0 ? TypedExpression(.parameter(1), .int8) : .column(base + 2, .int4)
     }
     if choice == 2 { other = .column(place, type) }
+    if choice == 2, Bool.random(using: &dice) { other = TypedExpression(.coalesce([other]), type) }
     let sides = [column, other].shuffled(using: &dice)
     return try resolver.operatorCall(
       ["=", "<>", "<", "<=", ">", ">="].randomElement(using: &dice)!, sides[0], sides[1], at: nil)
@@ -63,7 +77,8 @@ import Values
     return (0..<count).map { sieve[$0] }
   }
 
-  /// The evaluator is the oracle: rows with nulls, rows that are older than the last column, parameters that are null.
+  /// The evaluator is the oracle: rows with nulls, rows that are older than the last column, parameters that are null,
+  /// given values that are not known yet.
   @Test func holdsBackAndVouchesOnlyAsTheEvaluatorWould() throws {
     let seed: UInt64 = 31
     var dice = Dice(seed: seed)
@@ -75,7 +90,7 @@ import Values
     defer { parameter.deallocate() }
     evaluator.context.setParameters(parameter, count: 1)
     var (heldBack, certain) = (0, 0)
-    for round in 0..<800 {
+    for round in 0..<1600 {
       let parts = try (0..<Int.random(in: 1...3, using: &dice)).map { _ in
         try Self.comparison(&dice, evaluator.resolver)
       }
@@ -87,9 +102,14 @@ import Values
         try written.encode(written.types.map { Self.value($0, &dice, evaluator.arena) }, into: &buffer)
         return evaluator.arena.copy(buffer.bytes)
       }
-      var sieve = RowSieve(condition, layout, base: Self.base)
+      var sieve = RowSieve(layout)
+      sieve.add(condition, layout, base: Self.base) { bound in
+        guard case .coalesce(let inner) = bound.node, case .column(let place) = inner[0].node else { return nil }
+        return place
+      }
       let around = Self.types.map { Self.value($0, &dice, evaluator.arena) }
       sieve.bind(around: around)
+      _ = sieve.bind { ($0 + round) % 3 == 0 ? nil : around[$0] }
       let passed = Self.sift(rows, &sieve, evaluator.context)
       #expect(passed.map(\.place) == Set(passed.map(\.place)).sorted())
       for (place, row) in rows.enumerated() {
@@ -101,7 +121,7 @@ import Values
         try #require(holds ? found != nil : found?.isCertain != true, "seed \(seed), round \(round), row \(place)")
       }
     }
-    #expect(heldBack > 8000 && certain > 1000)
+    #expect(heldBack > 16000 && certain > 2000)
   }
 
   @Test(
@@ -118,7 +138,7 @@ import Values
     }
     for (place, type) in layout.types.enumerated() {
       let filter = try #require(ValueOrder(type.id).flatMap(KeyFilter.init))
-      var sieve = RowSieve(nil, layout, base: 0)
+      var sieve = RowSieve(layout)
       _ = sieve.add(filter, of: place, layout)
       #expect(Self.sift(rows, &sieve, evaluator.context).count == rows.count)
       filter.fill(count: keys.count) { values[$0][place] }
@@ -138,7 +158,8 @@ import Values
       evaluator.arena.copy($0)
     }
     let condition = try evaluator.resolver.operatorCall("=", .column(1, .int4), evaluator.integer(7), at: nil)
-    var sieve = RowSieve(condition, layout, base: 0)
+    var sieve = RowSieve(layout)
+    sieve.add(condition, layout, base: 0)
     let passed = Self.sift(rows + [evaluator.arena.copy(whole)], &sieve, evaluator.context)
     #expect(passed.map { Int($0.place) } == Array(rows.indices))
     #expect(passed.allSatisfy { !$0.isCertain })
