@@ -33,7 +33,7 @@ final class HashedLookupSource: RowSource {
     let path = lookup.plan.path
     let readsRows = path.equalValues.contains { $0.contains(\.isColumn) }
     guard readsRows || !lookup.plan.testedEqualities.isEmpty, path.equal.allSatisfy(\.isSingle), path.lower == nil,
-      path.upper == nil, path.overlapped == nil
+      path.upper == nil, path.overlapped == nil, path.pieces.isEmpty
     else { return nil }
     self.lookup = lookup
     super.init(lookup.state)
@@ -132,7 +132,8 @@ extension ScanPlan {
   /// Empty where reading all would give a key's rows in another order, or other rows.
   var hashedEqualities: [Equality] {
     guard path.hasBounds else { return testedEqualities }
-    guard let index = path.index ?? scan.table.searchablePrimary, path.equal.count <= index.keys.count,
+    guard path.pieces.isEmpty, let index = path.index ?? scan.table.searchablePrimary,
+      path.equal.count <= index.keys.count,
       path.index == nil || path.isIndexOnly || index.predicate == nil && path.equal.count == index.keys.count
     else { return [] }
     var found: [Equality] = []

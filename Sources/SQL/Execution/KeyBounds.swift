@@ -42,6 +42,7 @@ final class KeyBounds {
   private let upper: End?
   private let otherEnds: [(end: End, isLower: Bool)]
   private let skipsNulls: Bool
+  private let pieces: [KeyBounds]
   /// What an interval is made of: the equal columns, and what comes after them at either end.
   @exclusivity(unchecked) private var key = ByteBuffer(capacity: 64)
   @exclusivity(unchecked) private var start = ByteBuffer(capacity: 32)
@@ -72,6 +73,7 @@ final class KeyBounds {
     upper = try path.upper.map { (b) throws(SQLError) in try End(b) }
     otherEnds = try path.otherEnds.map { (other) throws(SQLError) in (try End(other.bound), other.isLower) }
     skipsNulls = path.skipsNulls
+    pieces = try path.pieces.map { (piece) throws(SQLError) in try KeyBounds(piece, storage: storage) }
   }
 
   private enum Fit { case fits, below, above }
@@ -101,6 +103,7 @@ final class KeyBounds {
 
   /// The key intervals in order, without overlap.
   func ranges(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> [KeyRange] {
+    guard pieces.isEmpty else { return try rangesOfPieces(frame, &context) }
     if single != nil {
       // Asked for every row of a join: written without a list for each part.
       guard unsafe try pointKey(frame, &context, &key), try findEnds(frame, &context) else { return [] }
@@ -113,6 +116,7 @@ final class KeyBounds {
 
   /// What the keys begin with that the equalities name, in order.
   func prefixes(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> [[UInt8]] {
+    guard pieces.isEmpty else { return try prefixesOfPieces(frame, &context) }
     var prefixes: [[UInt8]] = [prefix]
     for (index, bound) in equal.enumerated() {
       let encodings = try self.encodings(
@@ -135,6 +139,39 @@ final class KeyBounds {
       }
     }
     return prefixes
+  }
+
+  private func rangesOfPieces(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> [KeyRange] {
+    var all: [KeyRange] = []
+    for piece in pieces {
+      try context.stop.check()
+      all += try piece.ranges(frame, &context)
+    }
+    all.sort { Self.precedes($0.lower, $1.lower) }
+    var merged: [KeyRange] = []
+    for range in all {
+      // All that `range` makes have an end.
+      guard let last = merged.last?.upper, !Self.precedes(last, range.lower) else {
+        merged.append(range)
+        continue
+      }
+      if let upper = range.upper, Self.precedes(last, upper) { merged[merged.count - 1].upper = upper }
+    }
+    return merged
+  }
+
+  /// Of pieces that name whole keys.
+  private func prefixesOfPieces(_ frame: Frame, _ context: inout EvaluationContext) throws(SQLError) -> [[UInt8]] {
+    var all: [[UInt8]] = []
+    for piece in pieces {
+      try context.stop.check()
+      if piece.single == nil {
+        all += try piece.prefixes(frame, &context)
+      } else if unsafe try piece.pointKey(frame, &context, &key) {
+        all.append(unsafe key.array)
+      }
+    }
+    return Self.ascending(all)
   }
 
   /// What the intervals end with, behind the values of the equal columns; false if nothing is between the ends.
@@ -238,11 +275,20 @@ final class KeyBounds {
     for place in numbers.indices where place == 0 || numbers[place] != numbers[place - 1] {
       found.append(encode(Value(numbers[place]), column, behind: prefix))
     }
-    func precedes(_ a: [UInt8], _ b: [UInt8]) -> Bool { Bytes.with(a) { a in Bytes.with(b) { a.compare($0) < 0 } } }
-    if found.indices.dropFirst().allSatisfy({ precedes(found[$0 - 1], found[$0]) }) { return found }
-    found.sort(by: precedes)
+    return Self.ascending(found)
+  }
+
+  private static func precedes(_ a: [UInt8], _ b: [UInt8]) -> Bool {
+    Bytes.with(a) { a in Bytes.with(b) { a.compare($0) < 0 } }
+  }
+
+  /// Each once.
+  private static func ascending(_ keys: consuming [[UInt8]]) -> [[UInt8]] {
+    var keys = keys
+    if keys.indices.dropFirst().allSatisfy({ precedes(keys[$0 - 1], keys[$0]) }) { return keys }
+    keys.sort(by: precedes)
     var unique: [[UInt8]] = []
-    for encoding in found where unique.last != encoding { unique.append(encoding) }
+    for key in keys where unique.last != key { unique.append(key) }
     return unique
   }
 }

@@ -106,7 +106,9 @@ extension JoinPlanner {
     // With a filter it may come late, and for some keys never.
     var fraction = 2 / node.rows + 1 / 32
     if case .scan(let plan) = node.kind {
-      guard plan.path.listing == nil, plan.path.skips == nil, plan.path.equal.allSatisfy(\.isSingle) else {
+      guard plan.path.listing == nil, plan.path.skips == nil, plan.path.pieces.isEmpty,
+        plan.path.equal.allSatisfy(\.isSingle)
+      else {
         return node
       }
       if plan.filter == nil, plan.entryFilter == nil { fraction = 1 / node.rows }

@@ -110,6 +110,8 @@ package struct AccessPath: Sendable {
   package var skipsNulls = false
   /// In the place of all bounds; `index` is that of its first list.
   var listing: Listing?
+  /// In the place of all bounds: those of each arm of an OR. They may overlap.
+  var pieces: [AccessPath] = []
   @Rare package var nearest: NearestOrder?
   /// What a range among the index's keys must overlap or touch. Columns between the equal ones and it are skipped.
   @Rare package var overlapped: Overlap?
@@ -131,7 +133,7 @@ package struct AccessPath: Sendable {
   var hasEnds: Bool { $lower || $upper || skipsNulls || $overlapped }
   /// Whether a part of the table or index is read.
   package var hasBounds: Bool {
-    !equal.isEmpty || hasEnds || listing != nil || $identities || skips != nil
+    !equal.isEmpty || hasEnds || listing != nil || $identities || skips != nil || !pieces.isEmpty
   }
 }
 

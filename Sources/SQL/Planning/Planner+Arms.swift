@@ -1,6 +1,6 @@
 internal import Values
 
-// `a = 1 OR b = 2`: a scan for each arm, one after the other.
+// `a = 1 OR b = 2`: a scan for each arm, one after the other, unless they are pieces of one key (Planner+Pieces.swift).
 //
 // A row may satisfy several arms. With few arms, each leaves out the rows of those before it. Such tests grow by the square of
 // the arms, so with many, or slow ones, the keys of the rows are remembered instead. An arm may have arms of its own, but those may not.
@@ -9,14 +9,14 @@ internal import Values
 // Several permissive policies are such an OR, too. Its arms stay guards, which are tested before all that the statement says.
 
 extension Planner {
-  private static let mostArmsTested = 8
+  static let mostArmsTested = 8
   private static let mostArms = 5000
-  private static let mostConditionsTried = 4
+  static let mostConditionsTried = 4
   /// What planning an arm takes: many are tried only where the other way costs more than that.
   private static let armCost = 300.0
   /// What each of the other conditions adds to that, where there are more than a person would write.
   private static let conditionCost = 30.0
-  private static let usualConditions = 32
+  static let usualConditions = 32
 
   /// The cheapest way to read a table under `filters`: as a whole, along one index, or by an index for each arm of an OR.
   func read(
@@ -45,28 +45,36 @@ extension Planner {
     var scan = scan
     scan.guards.forEach(noteAsked)
     if !scan.guards.isEmpty, !scan.isMember { scan.guards = scan.guards.flatMap(parts(of:)) }
-    let one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    let pieces = pieces(of: scan, needed: needed, filters: filters)
+    if let pieces, isSureToWin(pieces, scan) { return self.scan(scan, by: pieces, needed: needed, wanted: wanted) }
+    var one = self.scan(scan, needed: needed, filters: filters, wanted: wanted, limit: limit)
+    func weight(_ node: PlanNode) -> Double {
+      guard let limit, !wanted.isEmpty, Planner.satisfies(node.order, wanted) else { return node.cost }
+      // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
+      return node.startup + (node.cost - node.startup) * min(1, max(limit, 1) / max(node.rows, 1)) / 4
+    }
+    if let pieces, case let node = self.scan(scan, by: pieces, needed: needed, wanted: wanted),
+      weight(node) < weight(one)
+    {
+      one = node
+    }
     func hasArms(_ condition: TypedExpression) -> Bool { arms(of: condition, scan) != nil }
     guard filters.contains(where: hasArms) || scan.guards.contains(where: hasArms) else { return one }
-    var toBeat = one.cost
+    var whole = one
     func findsWords(_ filter: TypedExpression) -> Bool {
       arms(of: filter, scan) != nil && filter.contains(\.findsWords)
     }
     if filters.contains(where: findsWords) {
-      toBeat += Cost.slowCall * rows(scan.table) * fraction(filters.filter { !findsWords($0) }, of: scan)
+      whole.cost += Cost.slowCall * rows(scan.table) * fraction(filters.filter { !findsWords($0) }, of: scan)
     }
-    if let limit, !wanted.isEmpty, Planner.satisfies(one.order, wanted) {
-      hasHoped = true
-      // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
-      toBeat = one.startup + (toBeat - one.startup) * min(1, max(limit, 1) / max(one.rows, 1)) / 4
-    }
+    if limit != nil, !wanted.isEmpty, Planner.satisfies(one.order, wanted) { hasHoped = true }
     // Each arm tests the other filters, but for those that must see a row once: `pg_try_advisory_lock(id)`.
     let (below, above) = (filters.filter(mayRepeat), filters.filter { !mayRepeat($0) })
     let places = (scan.guards.allSatisfy(mayRepeat) ? 0 : scan.guards.count)..<scan.guards.count + below.count
     // The table may have the first rows before an index has been tried.
     let endsEarly = limit != nil && mayHope && Planner.shared(one.order, wanted) >= min(wanted.count, 1)
     let several = byArms(
-      scan, needed.union(slots(above)), below, among: places, toBeat: toBeat, isNested: false,
+      scan, needed.union(slots(above)), below, among: places, toBeat: weight(whole), isNested: false,
       openShare: endsEarly ? 1 : Self.openIntervalShare)
     return several.map { filtered($0, above) } ?? one
   }
@@ -92,7 +100,9 @@ extension Planner {
     for place in places where triesLeft > 0 && toBeat > Cost.point {
       let isGuard = place < scan.guards.count
       let condition = isGuard ? scan.guards[place] : filters[place - scan.guards.count]
-      guard let arms = arms(of: condition, scan), !mustStop(after: arms.count * filters.count) else { continue }
+      guard let arms = arms(of: condition, scan), !arms.contains(where: { onlyRulesOut($0, scan) }),
+        !mustStop(after: arms.count * filters.count)
+      else { continue }
       let toBeat = best?.cost ?? toBeat
       let ownCost = arms.count <= Self.mostArmsTested ? 0 : Self.armCost
       let othersCost = Double(max(filters.count - Self.usualConditions, 0)) * Self.conditionCost
@@ -203,8 +213,16 @@ extension Planner {
     return arms.count <= Self.mostArms ? arms : nil
   }
 
+  /// As the arms of `(a, b) NOT IN (…)`: its scan would read all that one without the OR does.
+  private func onlyRulesOut(_ arm: TypedExpression, _ scan: TableScan) -> Bool {
+    guard let (comparison, subject, _) = arm.comparison, comparison == .notEqual, let slot = subject.columnSlot else {
+      return false
+    }
+    return scan.columnSlots.contains(slot) && scan.table.secondaryIndexes.allSatisfy { $0.predicate == nil }
+  }
+
   /// Whether an index, or the table's own order, may have the rows together that satisfy the conditions.
-  private func mayHaveBounds(_ scan: TableScan, _ filters: [TypedExpression]) -> Bool {
+  func mayHaveBounds(_ scan: TableScan, _ filters: [TypedExpression]) -> Bool {
     let own = SlotSet(scan.columnSlots)
     let conditions = (scan.guards + filters).map(\.withoutRelabelledOperands)
     let keys = KeyConditions.find(conditions, own: own) { self.slots($0) }

@@ -57,9 +57,31 @@ extension Planner {
     case .or(let arms):
       let open = arms.map(asCondition).filter { !$0.contains(where: \.isNeverTrue) }
       guard open.count > 1 else { return open.first ?? [.bool(false)] }
-      return [TypedExpression(.or(open.compactMap(TypedExpression.conjunction)), .bool, at: expression.position)]
+      let left = open.compactMap(TypedExpression.conjunction)
+      return [TypedExpression(list(of: left) ?? .or(left), .bool, at: expression.position)]
     default: return body(of: expression).map { asCondition(plain($0)) } ?? [expression]
     }
+  }
+
+  /// `x = 1 OR x = 2 OR …` of many arms as `x IN (1, 2, …)`, which computes x once and is hashed.
+  private func list(of arms: [TypedExpression]) -> TypedExpression.Node? {
+    guard arms.count > Self.mostArmsTested, let (comparison, subject, first) = arms[0].comparison, comparison == .equal,
+      case .call(let equality, _) = arms[0].node, subject.contains(\.isColumn), !subject.callsVolatile,
+      !subject.type.id.isRecord, ValueOrder(subject.type.id) != nil,
+      KeyConditions.isCompatible(first.type.id, with: subject.type.id)
+    else { return nil }
+    var values: [TypedExpression] = []
+    for arm in arms {
+      guard case .call(let function, let sides) = arm.node, function === equality, sides[0].isSame(as: subject),
+        sides[1].type.id == first.type.id
+      else { return nil }
+      // What might fail must not be computed for a row that an earlier arm takes.
+      switch sides[1].withoutRelabel.node {
+      case .constant, .parameter: values.append(sides[1])
+      default: return nil
+      }
+    }
+    return .inList(subject, values, comparison: equality, negated: false)
   }
 
   private func opposite(_ expression: TypedExpression) -> TypedExpression {

@@ -52,7 +52,11 @@ import Testing
       """)
     let plan = session.lines(
       "EXPLAIN SELECT * FROM u WHERE " + list(count, " OR ") { arm.replacing("#", with: "\(1000 + $0)") })
-    #expect(plan.count { $0.contains("Index Cond") } == count, "\(plan.prefix(2).map { $0.prefix(200) })")
+    // Intervals of one index are one scan.
+    let bounds = plan.filter { $0.contains("Index Cond") }.map { $0.split(separator: " OR ").count }
+    #expect(
+      bounds == (arm.contains("BETWEEN") ? [count] : Array(repeating: 1, count: count)),
+      "\(plan.prefix(2).map { $0.prefix(200) })")
   }
 
   @Test func theItemsOfALongListDoNotKeepTheirRegisters() {
