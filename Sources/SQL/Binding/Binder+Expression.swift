@@ -261,9 +261,9 @@ extension Binder {
         return try compare(try bind(fields: a, scope, clause), try bind(fields: b, scope, clause))
       }
       if case .subquery(let query) = right.kind {
-        let fields = try expandingRows(a, scope, clause)
-        let values = try rowSubquery(query, count: fields.count, scope, clause, at: position)
-        return try compare(try bind(fields, scope, clause), values)
+        let count = try expandingRows(a, scope, clause).count
+        let values = try rowSubquery(query, count: count, scope, clause, at: position)
+        return try compare(try bind(fields: a, scope, clause), values)
       }
     }
     let (a, b) = (try bind(left, scope, clause), try bind(right, scope, clause))

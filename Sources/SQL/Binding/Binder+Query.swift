@@ -30,13 +30,12 @@ extension Binder {
     _ rows: Syntax.ValueRows, _ scope: Scope, _ clause: Clause
   ) throws(SQLError) -> BoundQuery {
     var bound: [[TypedExpression]] = []
-    for written in rows {
-      let row = try expandingRows(written, scope, clause)
-      guard row.count == bound.first?.count ?? row.count else {
+    for row in rows {
+      bound.append(try bind(fields: row, scope, clause))
+      guard bound[bound.count - 1].count == bound[0].count else {
         throw SQLError(
           .syntaxError, "VALUES lists must all be the same length", position: row.first.flatMap { place($0.position) })
       }
-      bound.append(try bind(row, scope, clause))
     }
     var columns: [OutputColumn] = []
     for column in bound.first?.indices ?? 0..<0 {

@@ -93,7 +93,19 @@ extension Binder {
 
   /// What is written between the parentheses of a row.
   func bind(fields: [Syntax.Expression], _ scope: Scope, _ clause: Clause) throws(SQLError) -> [TypedExpression] {
-    try bind(expandingRows(fields, scope, clause), scope, clause)
+    guard fields.contains(where: \.isRowStar) else { return try bind(fields, scope, clause) }
+    var bound: [TypedExpression] = []
+    for field in fields {
+      let expanded = try expandingRows([field], scope, clause)
+      let names = expanded.compactMap { if case .column(let parts) = $0.kind { parts.last } else { nil } }
+      // Columns of one name cannot be asked for by it.
+      if Set(names).count < names.count, case .row(let parts, _) = try bind(field, scope, clause).node {
+        bound += parts
+      } else {
+        bound += try bind(expanded, scope, clause)
+      }
+    }
+    return bound
   }
 
   /// What `(operand).*` stands for.

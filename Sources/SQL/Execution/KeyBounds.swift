@@ -146,6 +146,7 @@ final class KeyBounds {
     for piece in pieces {
       try context.stop.check()
       all += try piece.ranges(frame, &context)
+      try StatementMemory.require(all.count * 256)
     }
     all.sort { Self.precedes($0.lower, $1.lower) }
     var merged: [KeyRange] = []
@@ -167,6 +168,7 @@ final class KeyBounds {
       try context.stop.check()
       if piece.single == nil {
         all += try piece.prefixes(frame, &context)
+        try StatementMemory.require(all.count * 128)
       } else if unsafe try piece.pointKey(frame, &context, &key) {
         all.append(unsafe key.array)
       }

@@ -53,10 +53,13 @@ extension Planner {
       // It ends early, and arms have to be read whole and sorted: they must be far cheaper.
       return node.startup + (node.cost - node.startup) * min(1, max(limit, 1) / max(node.rows, 1)) / 4
     }
-    if let pieces, case let node = self.scan(scan, by: pieces, needed: needed, wanted: wanted),
-      weight(node) < weight(one)
-    {
-      one = node
+    if let pieces {
+      let node = self.scan(scan, by: pieces, needed: needed, wanted: wanted)
+      // With a filter, its first rows may come late.
+      let endsEarly = pieces.rest.isEmpty || Planner.satisfies(one.order, wanted)
+      var other = one
+      other.cost += uncountedSeeks(one)
+      if (endsEarly ? weight(node) : node.cost) < weight(other) { one = node }
     }
     func hasArms(_ condition: TypedExpression) -> Bool { arms(of: condition, scan) != nil }
     guard filters.contains(where: hasArms) || scan.guards.contains(where: hasArms) else { return one }

@@ -98,9 +98,14 @@ extension Planner {
       return arms.count <= 100 && !StackGuard.isLow && arms.allSatisfy { follows(part, from: $0.conjuncts) }
     }
     if condition.isItem(of: part, negated: false) || part.isItem(of: condition, negated: true) { return true }
-    if let (slot, values) = condition.possibleValues {
-      return part.goesByOrder && values.allSatisfy { holds(part, where: slot, is: $0) }
+    if let (slot, values) = condition.possibleValues, part.goesByOrder {
+      return values.allSatisfy { holds(part, where: slot, is: $0) }
     }
+    if case .inList(let subject, let list, let equality, false) = condition.node {
+      return list.count <= 100
+        && list.allSatisfy { follows(part, from: [TypedExpression(.call(equality, [subject, $0]), .bool)]) }
+    }
+    guard condition.possibleValues == nil else { return false }
     // What holds of an interval's end holds of all that lies further in.
     guard let (comparison, slot, end) = condition.comparedColumn,
       let (other, otherSlot, otherEnd) = part.comparedColumn,

@@ -78,9 +78,17 @@ extension Planner {
       path: path, rest: remaining(others, used: usedByAll, predicate: predicate), count: count, arePoints: arePoints)
   }
 
-  /// Whether no other way need be looked for: it fetches no more rows than the statement names, and nothing else finds any.
+  /// Whether no other way need be looked for: to fetch its rows, once, takes no longer than to plan for them.
   func isSureToWin(_ pieces: Pieces, _ scan: TableScan) -> Bool {
-    pieces.arePoints && (pieces.rest.isEmpty || !mayHaveBounds(scan, pieces.rest))
+    pieces.arePoints && isComputedOnce && pieces.count <= 8 * pieces.path.pieces.count
+      && (pieces.rest.isEmpty || !mayHaveBounds(scan, pieces.rest))
+  }
+
+  /// What a scan's cost leaves out where it seeks all combinations of long lists, as of the values that an OR names.
+  func uncountedSeeks(_ node: PlanNode) -> Double {
+    guard case .scan(let plan) = node.kind else { return 0 }
+    let count = plan.path.equal.reduce(1.0) { if case .anyOf(let list) = $1 { $0 * Double(list.count) } else { $0 } }
+    return max(count - Double(Cost.mostCountedSeeks), 0) * (plan.path.isKeyList ? Cost.point : Cost.seek)
   }
 
   func scan(_ scan: TableScan, by pieces: Pieces, needed: SlotSet, wanted: [SortKey]) -> PlanNode {
@@ -90,9 +98,8 @@ extension Planner {
       pieces.arePoints ? min(total, Double(pieces.count)) : total * fraction(path.conditions, of: scan)
     let resulting = max(matched * fraction(pieces.rest, of: scan), min(total, 0.001))
     let rowCost = path.index == nil ? 1 : path.isIndexOnly ? Cost.indexRow : Cost.fetch
-    // Seeks count as those of a list do.
     let cost =
-      (path.isKeyList ? Cost.point : Cost.seek) * Double(min(pieces.count, 64))
+      (path.isKeyList ? Cost.point : Cost.seek) * Double(pieces.count)
       + matched * (rowCost + Cost.test * Double(pieces.rest.count)) + resulting * longCost(scan, needed)
     path.reverse = !wanted.isEmpty
     let backward = Planner.shared(order(of: scan, path, wanted: wanted), wanted)

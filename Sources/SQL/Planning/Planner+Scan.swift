@@ -244,7 +244,9 @@ extension Planner {
       var matched = total * fraction
       if path.isPoint { matched = 1 }
       var cost =
-        hasBounds ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, 64)) : 1
+        hasBounds
+        ? (path.isPoint || path.isKeyList ? Cost.point : Cost.seek) * Double(min(combinations, Cost.mostCountedSeeks))
+        : 1
       cost *= overlapSeeks(path)
       cost += matched * (index == nil ? rowCost : path.isIndexOnly ? Cost.indexRow : Cost.fetch * fetched)
       if hasNeighbours { cost -= max(0, matched - searched) * (Cost.fetch - Cost.neighbour * rowCost) }

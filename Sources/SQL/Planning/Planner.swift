@@ -129,6 +129,8 @@ final class Planner {
     /// Beginning to read at a key, and finding the one row of a key.
     static let seek = 60.0
     static let point = 25.0
+    /// Of those for one list.
+    static let mostCountedSeeks = 64
     static let leastRows = 1000.0
     /// A row that an index names.
     static let fetch = 20.0

@@ -73,8 +73,9 @@ struct Replanning {
           if open.count > keys { read += node.cost }
           return
         }
-        guard scan.path.lower == nil, scan.path.upper == nil else {
-          let wide = Self.costIfWide(scan.path, node.cost)
+        let ended = scan.path.pieces.first { $0.lower != nil || $0.upper != nil } ?? scan.path
+        guard ended.lower == nil, ended.upper == nil else {
+          let wide = Self.costIfWide(ended, node.cost)
           let isFiltered = scan.filter?.hasParameter == true || scan.entryFilter?.hasParameter == true
           if sortsForFew || isFiltered { interval = max(interval, wide) }
           // Many rows are better read in their table's order, and joined by hash.

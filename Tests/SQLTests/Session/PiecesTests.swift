@@ -44,6 +44,33 @@ import Testing
     #expect(plan("SELECT * FROM t WHERE \(Self.pairs) AND d = 'n1' AND e = 1").contains("using t_de"))
   }
 
+  @Test func aLookupWithFewRowsTestsThem() {
+    let arms = Self.any(300) { "e = \($0) AND b = \($0 % 40)" }
+    _ = session.lines(
+      "CREATE TABLE line AS SELECT e AS id, e, b FROM t; ALTER TABLE line ADD PRIMARY KEY (id, e, b); ANALYZE line")
+    let plan = plan("SELECT (SELECT count(*) FROM line WHERE id = t.e AND \(arms)) FROM t")
+    #expect(plan.contains("Filter"), "\(plan.prefix(600))")
+  }
+
+  @Test func aPageWhoseRowsComeLateTakesTheirIndex() {
+    _ = session.lines("CREATE INDEX t_e ON t (e)")
+    let arms = Self.any(9) { "a BETWEEN \(12 * $0) AND \(12 * $0 + 10)" }
+    #expect(plan("SELECT * FROM t WHERE \(arms) AND e > 3960 ORDER BY a, b LIMIT 1").contains("using t_e"))
+  }
+
+  @Test(arguments: [
+    ("upper(d) IN (\((0..<10).map { "'N\($0)'" }.joined(separator: ", ")))", "upper(d) = 'N#'"),
+    ("c IS NULL OR c IN (0, 1, 2, 3, 4, 5, 6, 7, 8)", "c = #"),
+  ])
+  func aListProvesAPredicateAsItsOrWould(_ predicate: String, _ arm: String) {
+    _ = session.lines("CREATE INDEX part ON t (e) WHERE \(predicate)")
+    func uses(_ count: Int) -> Bool {
+      plan("SELECT * FROM t WHERE e = 5 AND \(Self.any(count) { arm.replacing("#", with: "\($0)") })").contains(
+        "using part")
+    }
+    #expect(uses(9) && !uses(11))
+  }
+
   private static func condition(_ random: inout SeededRandomness) -> String {
     let kind = random.below(5)
     func number(_ most: Int) -> String {
@@ -66,11 +93,11 @@ import Testing
       case (2, _): interval("c", 30)
       case (3, 0): "d IS NULL AND e = \(13 * random.below(9))"
       case (3, _): "d = 'n\(random.below(3))' AND e = \(number(30))"
-      default: interval("b", 40)
+      default: interval("e", 200)
       }
     }
     let others = ["true", "true", "e % 2 = 0", "a = 3", "a > 2", "a IN (3, 4)", "b < 20", "d = 'n1'", "c <= 12"]
-    return (kind == 4 ? "a = 3 AND " : "") + any(9 + random.below(12)) { _ in arm() } + " AND "
+    return (kind == 4 ? "d = 'n1' AND " : "") + any(9 + random.below(12)) { _ in arm() } + " AND "
       + others[random.below(others.count)]
   }
 
