@@ -136,3 +136,11 @@ SELECT * FROM (SELECT shop, city, sum(total) FROM shop_purchase GROUP BY ROLLUP 
 
 -- 44 the newest of two kinds, each once
 SELECT id, made FROM meter_reading WHERE value < 100 UNION SELECT id, made FROM meter_reading WHERE meter % 7 = 0 ORDER BY made DESC LIMIT 20;
+
+-- 45 a mapper loads 500 rows by their keys
+-- before: SELECT string_agg(format('(%s, %s)', i % 40, i), ', ') AS keys FROM generate_series(7, 399999, 801) i \gset
+SELECT sum(total) FROM shop_purchase WHERE (shop, id) IN (:keys);
+-- or: SELECT sum(total) FROM shop_purchase WHERE (shop, id) IN => SELECT count(email) FROM shop_buyer WHERE shop = 7 AND (shop, id) NOT IN
+
+-- 46 what is above a value that a subquery gives
+SELECT count(*) FROM shop_purchase WHERE total > (SELECT max(place) * 2 FROM meter) AND city IS NOT NULL;

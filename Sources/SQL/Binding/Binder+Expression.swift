@@ -359,7 +359,9 @@ extension Binder {
       var tests: [TypedExpression] = []
       for item in list {
         guard case .row(let right, _) = item.kind else {
-          throw SQLError(.syntaxError, "unequal number of entries in row expressions", position: place(item.position))
+          let (whole, other) = (try bind(operand, scope, clause), try bind(item, scope, clause))
+          tests.append(try resolver.operatorCall("=", whole, other, at: position))
+          continue
         }
         tests.append(try resolver.rowCompare("=", bound, try bind(fields: right, scope, clause), at: position))
       }
