@@ -197,10 +197,13 @@
       let bound = bounds[own.lowerBound].int
       return unsafe keep(rows, count) { holds($0.number(column), bound) }
     case .numbers:
-      // Eight in any case, so that the processor compares them at once.
-      var list = SIMD8(repeating: bounds[own.lowerBound].int)
-      for index in own { list[index - own.lowerBound] = bounds[index].int }
-      return unsafe keep(rows, count) { holds(0, any(list .== $0.number(column)) ? 0 : 1) }
+      // Not by SIMD8, whose comparison takes several times as long as this loop.
+      return unsafe keep(rows, count) { row in
+        let number = row.number(column)
+        var matches = 0
+        for index in own { matches &+= bounds[index].int == number ? 1 : 0 }
+        return holds(0, matches == 0 ? 1 : 0)
+      }
     case .float:
       let bound = Self.rank(bounds[own.lowerBound].double)
       return unsafe keep(rows, count) { holds(Self.rank($0.float(column)), bound) }
