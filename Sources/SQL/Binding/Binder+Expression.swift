@@ -359,8 +359,8 @@ extension Binder {
       var tests: [TypedExpression] = []
       for item in list {
         guard case .row(let right, _) = item.kind else {
-          let (whole, other) = (try bind(operand, scope, clause), try bind(item, scope, clause))
-          tests.append(try resolver.operatorCall("=", whole, other, at: position))
+          let whole = TypedExpression(.row(bound), .record, at: position)
+          tests.append(try resolver.operatorCall("=", whole, try bind(item, scope, clause), at: position))
           continue
         }
         tests.append(try resolver.rowCompare("=", bound, try bind(fields: right, scope, clause), at: position))

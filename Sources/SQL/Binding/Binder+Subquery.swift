@@ -76,6 +76,7 @@ extension Binder {
         bound.columns.count < tests.count ? "subquery has too few columns" : "subquery has too many columns",
         position: position)
     }
+    if tests.isEmpty { throw SQLError(.featureNotSupported, "cannot compare rows of zero length", position: position) }
     guard tests.count == 1 || name == "=" || name == "<>" else {
       throw SQLError(
         .featureNotSupported, "row comparison \(name) with ANY or ALL of a subquery is not supported",

@@ -34,8 +34,9 @@ final class TableScanSource: TableSource {
     sieve = RowSieve(plan.scan.table.layout)
     try super.init(state, plan, transaction: transaction)
     if let filter = plan.filter {
-      // Else a row that is held back might have changed the setting that it is compared with.
-      let parts = steadyParts.isEmpty || filter.callsVolatile ? [] : steadyParts
+      // A volatile call in a row that is held back might have changed the setting that it is compared with. Each bound is
+      // looked for among the parts, so a statement with thousands gives only its first.
+      let parts = steadyParts.isEmpty || filter.callsVolatile ? [] : steadyParts.prefix(32)
       sieve.add(filter, layout, base: base) { bound in parts.firstIndex { $0.expression.isSame(as: bound) } }
     }
     isSifted = !sieve.isEmpty
@@ -158,7 +159,7 @@ final class TableScanSource: TableSource {
     passedCount = unsafe sieve.sift(rows.allValues, context)
   }
 
-  /// The rest of the batch, without the values that no longer hold.
+  /// The rest of the batch, after a setting has changed.
   @inline(never)
   private func siftAgain() {
     siftBatch()

@@ -105,7 +105,6 @@ extension Planner {
       return list.count <= 100
         && list.allSatisfy { follows(part, from: [TypedExpression(.call(equality, [subject, $0]), .bool)]) }
     }
-    guard condition.possibleValues == nil else { return false }
     // What holds of an interval's end holds of all that lies further in.
     guard let (comparison, slot, end) = condition.comparedColumn,
       let (other, otherSlot, otherEnd) = part.comparedColumn,
