@@ -71,7 +71,7 @@ package final class Server: Sendable {
     services = ConnectionServices(
       sql: sql, options: serving, metrics: metrics, logger: logger, dummySecret: secret,
       cluster: options.cluster, relayTLS: options.relayTLS)
-    activity = RegistryActivity(services.registry, options.cluster)
+    activity = RegistryActivity(services.registry, options.cluster, hasTLS: serving.hasTLS)
     sql.activityProvider = activity
     self.options = options
     tls = options.tls
@@ -104,6 +104,7 @@ package final class Server: Sendable {
         SocketStream(socket, services, tls)
       }
       listeners.withLock { $0.append(listener) }
+      _ = activity.port.compareExchange(expected: 0, desired: listener.address.port, ordering: .relaxed)
     }
     preparedWatch.start(services.sql.manager, services.logger)
     return listeners.withLock { $0.map(\.address) }

@@ -68,6 +68,26 @@ import Testing
     #expect(server.stop() == 0)
   }
 
+  /// Pools size themselves by these, and monitors warn by them.
+  @Test func aServerShowsHowItLetsClientsIn() throws {
+    let scratch = Scratch()
+    let file = scratch.path + "/synod.conf"
+    func write(_ text: String) throws { try text.write(toFile: file, atomically: true, encoding: .utf8) }
+    try write("max-connections = 20\n")
+    let server = try ServedShellTests.Server(scratch, options: ["--config", file])
+    func ask(_ text: String) throws -> String { try Synod.run([server.url, text]).output }
+    #expect(try ask("SHOW max_connections") == "20\n")
+    #expect(try ask("SELECT setting FROM pg_settings WHERE name = 'superuser_reserved_connections'") == "3\n")
+    #expect(try ask("SHOW ssl") == "off\n")
+    #expect(try ask("SELECT strpos('\(server.url)/', ':' || current_setting('port') || '/') > 0") == "t\n")
+    #expect(try Synod.run([server.url, "SET max_connections = 5"]).errors.contains("cannot be changed"))
+    try write("max-connections = 30\n")
+    kill(server.processIdentifier, SIGHUP)
+    for _ in 0..<6000 where !server.log.contains("settings were read again") { usleep(5000) }
+    #expect(try ask("SHOW max_connections") == "30\n")
+    #expect(server.stop() == 0)
+  }
+
   /// A service without a file of settings is not ended by it either.
   @Test func hangUpEndsNoService() throws {
     let scratch = Scratch()

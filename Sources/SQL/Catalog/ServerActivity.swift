@@ -46,6 +46,22 @@ package struct SessionActivity: Sendable {
   }
 }
 
+/// How a server lets clients in, as `ServerSettings` show it.
+package struct Serving: Sendable {
+  package var connections: Int
+  package var reservedConnections: Int
+  /// The first on which it listens; 0 where it has only Unix sockets.
+  package var port: UInt16
+  package var hasTLS: Bool
+
+  package init(connections: Int, reservedConnections: Int, port: UInt16, hasTLS: Bool) {
+    self.connections = connections
+    self.reservedConnections = reservedConnections
+    self.port = port
+    self.hasTLS = hasTLS
+  }
+}
+
 /// Whoever knows the sessions: a server.
 package protocol ActivityProvider: AnyObject, Sendable {
   func activities() -> [SessionActivity]
@@ -55,6 +71,7 @@ package protocol ActivityProvider: AnyObject, Sendable {
   func terminate(_ process: Int64) -> Bool
   /// When the server started, in microseconds since 2000.
   var startTime: Int64 { get }
+  var serving: Serving { get }
   /// The members of the cluster; nil where there is none.
   var cluster: (any ClusterProvider)? { get }
 }

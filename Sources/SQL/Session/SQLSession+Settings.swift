@@ -13,6 +13,11 @@ extension SQLSession {
     case "transaction_deferrable":
       transaction.map { $0.isDeferrable ? "on" : "off" } ?? settings.value("default_transaction_deferrable")
     case "synod.session_token": token
+    case "max_connections": database.activityProvider.map { "\($0.serving.connections)" } ?? settings.value(name)
+    case "superuser_reserved_connections":
+      database.activityProvider.map { "\($0.serving.reservedConnections)" } ?? settings.value(name)
+    case "port": database.activityProvider.map { "\($0.serving.port)" } ?? settings.value(name)
+    case "ssl": database.activityProvider?.serving.hasTLS == true ? "on" : "off"
     default: settings.value(name)
     }
   }

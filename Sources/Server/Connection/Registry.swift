@@ -21,6 +21,8 @@ package final class ConnectionRegistry: Sendable {
     state = Mutex(State(limit: limit, reserve: superuserReserve))
   }
 
+  var limits: (all: Int, superuserReserve: Int) { state.withLock { ($0.limit, $0.reserve) } }
+
   /// From now on so many may come in; whoever is there stays.
   package func setLimit(_ limit: Int, superuserReserve: Int) {
     state.withLock { state in

@@ -6,13 +6,24 @@ internal import Wire
 /// What pg_stat_activity and its kin ask of the server.
 final class RegistryActivity: ActivityProvider {
   private let registry: ConnectionRegistry
+  private let hasTLS: Bool
+  /// Known once the server listens: the system may choose it.
+  let port = Atomic<UInt16>(0)
   let startTime: Int64
   let cluster: (any ClusterProvider)?
 
-  init(_ registry: ConnectionRegistry, _ cluster: (any ClusterProvider)?) {
+  init(_ registry: ConnectionRegistry, _ cluster: (any ClusterProvider)?, hasTLS: Bool) {
+    self.hasTLS = hasTLS
     self.registry = registry
     self.cluster = cluster
     startTime = RegistryActivity.microseconds(LinuxClock().wallNanoseconds) ?? 0
+  }
+
+  var serving: Serving {
+    let limits = registry.limits
+    return Serving(
+      connections: limits.all, reservedConnections: limits.superuserReserve, port: port.load(ordering: .relaxed),
+      hasTLS: hasTLS)
   }
 
   func activities() -> [SessionActivity] {
