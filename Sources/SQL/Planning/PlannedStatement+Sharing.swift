@@ -24,24 +24,30 @@ extension PlannedStatement {
 
   /// Nil where each statement is to be planned itself.
   ///
-  /// - Parameter isReplanned: whether a prepared statement with this plan would be planned for its values.
-  func fitness(_ statistics: StatisticsStore, isReplanned: Bool) -> Fitness? {
+  /// - Parameters:
+  ///   - isReplanned: whether a prepared statement with this plan would be planned for its values.
+  ///   - trustsBounds: whether any bounds will do for a single table: not where its parameters may be words or tags.
+  func fitness(_ statistics: StatisticsStore, isReplanned: Bool, trustsBounds: Bool) -> Fitness? {
     var scans: [(plan: ScanPlan, cost: Double)] = []
-    var isPlain = true
+    var (isPlain, functions) = (true, 0)
     let roots = roots
     for root in roots {
       root.visit { node in
         switch node.kind {
         case .scan(let scan): scans.append((scan, node.cost))
-        case .system, .function: isPlain = false
+        case .system: isPlain = false
+        case .function: functions += 1
         default: break
         }
       }
     }
-    guard isPlain, scans.count <= Self.mostScans else { return nil }
+    // How many rows a function gives may depend on its arguments, and on that how they are joined.
+    guard isPlain, functions == 0 || functions + scans.count == 1, scans.count <= Self.mostScans else { return nil }
     if isReplanned { return .byKinds }
     if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
-    if scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) { return .likely }
+    if trustsBounds, scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) {
+      return .likely
+    }
     let bounds = scans.flatMap(\.plan.path.equalValues).filter(\.hasParameter)
     guard roots.reduce(0, { $0 + $1.cost }) <= max(Self.mostCost, Double(scans.count) * Replanning.planningCost),
       scans.allSatisfy({ $0.cost <= Self.mostCost && Self.readsAlike($0.plan, bounds, statistics) })

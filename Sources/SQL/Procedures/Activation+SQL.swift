@@ -209,9 +209,7 @@ extension Activation {
       for statement in all { statement.transitions = transitionTables }
       guard parsed.count == 1 else { return (all, arguments) }
       all[0].dynamicKey = key
-      if key != nil, types.isEmpty, text.utf8.count <= RepeatedStatements.longestText, parsed[0].parameterCount == 0 {
-        all[0].pattern = StatementPattern(parsed[0].statement, text: text)
-      }
+      if key != nil, types.isEmpty, parsed[0].parameterCount == 0 { all[0].offerToShare() }
       return (all, arguments)
     } catch { throw Activation.placed(error, in: text) }
   }

@@ -1,14 +1,30 @@
 internal import Syntax
 internal import Values
 
+/// What a statement has found for its CALL. It serves again where each argument is a constant or a parameter.
+struct KeptCall {
+  let bound: BoundCall
+  let catalogSerial: UInt64
+  let settings: UInt64
+}
+
+extension [TypedExpression] {
+  /// Nil unless all are constants or parameters. A plan for those would take longer than most statements that they are given to.
+  func plainValues(_ parameters: [Datum]) -> [Datum]? {
+    let values = compactMap { expression -> Datum? in
+      guard case .parameter(let number) = expression.node else { return expression.constantValue }
+      return parameters.indices.contains(number - 1) ? parameters[number - 1] : nil
+    }
+    return values.count == count ? values : nil
+  }
+}
+
 /// CALL.
 extension SQLSession {
   func call(
     _ call: Syntax.Call, _ prepared: PreparedStatement, _ parameters: [Datum], _ sink: any ResultSink
   ) throws(SQLError) -> String {
-    let binder = try binder(for: prepared.part(.call(call)))
-    let bound = try binder.procedure(call.call)
-    let data = try evaluate(bound.arguments.map { OutputColumn(name: "", expression: $0) }, binder, parameters)
+    let (bound, data) = try arguments(call, prepared, parameters)
     let arena = Arena(initialBytes: 256)
     defer { withExtendedLifetime(arena) {} }
     let arguments = ValueBuffer(data.count)
@@ -20,6 +36,25 @@ extension SQLSession {
     try sink.columns(columns)
     try unsafe sink.row(row.values.buffer)
     return "CALL"
+  }
+
+  private func arguments(
+    _ call: Syntax.Call, _ prepared: PreparedStatement, _ parameters: [Datum]
+  ) throws(SQLError) -> (BoundCall, [Datum]) {
+    if let kept = prepared.call, try kept.catalogSerial == catalog().serial, kept.settings == settings.generation,
+      let data = kept.bound.arguments.plainValues(parameters)
+    {
+      return (kept.bound, data)
+    }
+    let binder = try binder(for: prepared.part(.call(call)))
+    let bound = try binder.procedure(call.call)
+    keep(bound, with: prepared, binder)
+    return (bound, try evaluate(bound.arguments.map { OutputColumn(name: "", expression: $0) }, binder, parameters))
+  }
+
+  func keep(_ call: BoundCall, with prepared: PreparedStatement, _ binder: Binder) {
+    prepared.call =
+      binder.mayPass ? nil : KeptCall(bound: call, catalogSerial: binder.catalog.serial, settings: settings.generation)
   }
 
   /// Runs a procedure; returns what its OUT parameters hold, if it has any.

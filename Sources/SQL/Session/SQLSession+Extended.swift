@@ -150,6 +150,7 @@ extension SQLSession {
         let bound = try binder.procedure(call.call)
         try SQLSession.settleParameters(binder)
         prepared.describe(parameterTypes: binder.resolver.parameterTypes, columns: bound.columns)
+        self.keep(bound, with: prepared, binder)
       case .fetch, .execute:
         prepared.borrowsColumns = true
         fallthrough

@@ -176,15 +176,15 @@ extension SQLSession {
       try discardTemporary()
       stopListening()
       stopFollowing()
+      // Plans that nobody has asked for stay: nothing tells of them, and pools say this after each request.
       prepared = [:]
-      forgetPlans()
       closeCursors()
       currentValues = [:]
       lastSequence = nil
       try resetAll()
       return "DISCARD ALL"
     case .plans:
-      for statement in prepared.values { statement.runner = nil }
+      for statement in prepared.values { (statement.runner, statement.call) = (nil, nil) }
       forgetPlans()
       return "DISCARD PLANS"
     case .sequences:
@@ -346,13 +346,12 @@ extension SQLSession {
         OutputColumn(
           name: "", expression: try binder.resolver.assign(bound, to: type, column: "parameter")))
     }
-    // A plan for literals would take longer than most statements that they are given to.
-    let literals = outputs.compactMap(\.expression.constantValue)
-    return literals.count == outputs.count ? literals : try evaluate(outputs, binder)
+    return try evaluate(outputs, binder)
   }
 
   /// The one row of expressions that need no table.
   func evaluate(_ outputs: [OutputColumn], _ binder: Binder, _ parameters: [Datum] = []) throws(SQLError) -> [Datum] {
+    if let plain = outputs.map(\.expression).plainValues(parameters) { return plain }
     let plan = makePlanner(binder).plan(BoundQuery(plan: .oneRow, columns: outputs))
     let runner = try StatementRunner(plan, self)
     var data: [Datum] = []

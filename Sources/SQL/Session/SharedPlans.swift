@@ -7,7 +7,8 @@ internal import Values
 // and what functions put together for EXECUTE. Planning a statement that finds few rows takes several times as long as running it.
 //
 // 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the
-//    settings that it was made under (`Settings.meaning`).
+//    settings that it was made under (`Settings.meaning`). Where the usual patterns do not come again, one is learned
+//    (VaryingConstants.swift).
 // 2. Its plan is used where no value could have a much better one (PlannedStatement+Sharing.swift), and else those for
 //    kinds of values (KindPlans.swift). Where that is not certain, it is set aside for a while when it has been slow.
 // 3. Where the pattern cannot be planned, or a constant cannot be read as its type, the statement is planned itself, and says
@@ -33,6 +34,14 @@ struct SharedPlans {
       statement = PreparedStatement(text: text, statement: key.statement, position: 0, parameterTypes: key.types)
     }
 
+    var servesAll: Bool { pause == 0 && (fitness == .certain || fitness == .likely) }
+
+    func unlessAside() -> Plan? {
+      guard pause > 0 else { return self }
+      pause -= 1
+      return nil
+    }
+
     func setAside() {
       (pause, runs, wasted) = (1000, Self.enoughRuns, 0)
       statement.runner = nil
@@ -54,6 +63,7 @@ struct SharedPlans {
 
   private var kept: [Plan] = []
   private var seen = SeenHashes()
+  private var varying = VaryingConstants()
   private var uses: UInt64 = 0
   fileprivate var runs = 0
 
@@ -62,15 +72,29 @@ struct SharedPlans {
     kept.first { $0.hash == pattern.hash }?.statement
   }
 
-  /// The pattern's, unless it comes for the first time or is set aside.
-  mutating func plan(for pattern: StatementPattern, text: String) -> Plan? {
+  /// That of its pattern, which may be another one afterwards; nil if that is new or set aside.
+  mutating func plan(for prepared: PreparedStatement) -> Plan? {
     uses += 1
-    if let known = kept.first(where: { $0.hash == pattern.hash && $0.key == pattern.key }) {
-      known.lastUse = uses
-      guard known.pause > 0 else { return known }
-      known.pause -= 1
+    if let known = prepared.pattern.flatMap({ find($0) }) { return known.unlessAside() }
+    let learned = prepared.statement.flatMap { varying.pattern(of: $0, text: prepared.text) }
+    let known = learned.flatMap { find($0) }
+    // The usual pattern knows more of its constants: it comes first, unless the other's plan needs none of them.
+    if known?.servesAll != true, let made = prepared.pattern.flatMap({ add($0, text: prepared.text) }) { return made }
+    guard let learned, let plan = known == nil ? add(learned, text: prepared.text) : known?.unlessAside() else {
       return nil
     }
+    prepared.pattern = learned
+    return plan
+  }
+
+  private func find(_ pattern: StatementPattern) -> Plan? {
+    let known = kept.first { $0.hash == pattern.hash && $0.key == pattern.key }
+    known?.lastUse = uses
+    return known
+  }
+
+  /// Unless it comes for the first time.
+  private mutating func add(_ pattern: StatementPattern, text: String) -> Plan? {
     guard seen.repeats(pattern.hash), !ProcessMemory.isTight else { return nil }
     while kept.count >= RepeatedStatements.mostKept,
       let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse })
@@ -89,7 +113,7 @@ extension PreparedStatement {
   func placed(_ error: SQLError) -> SQLError {
     guard let shared else { return error }
     var told = error
-    told.position = error.position.flatMap { pattern?.position($0, in: shared.key.statement) }
+    told.position = pattern?.position(of: error, in: shared.key.statement)
     return told
   }
 }
@@ -101,9 +125,9 @@ extension SQLSession {
   /// The runner of the statement's pattern, and its constants as parameters; nil if it is to be planned itself.
   func sharedRunner(_ prepared: PreparedStatement) throws(SQLError) -> (runner: StatementRunner, values: [Datum])? {
     let isDynamic = !prepared.isSimple
-    guard let pattern = prepared.pattern, prepared.runner == nil,
-      let plan = isDynamic
-        ? dynamicPlans.plan(for: pattern, text: prepared.text) : sharedPlans.plan(for: pattern, text: prepared.text)
+    guard prepared.mayShare, prepared.runner == nil,
+      let plan = isDynamic ? dynamicPlans.plan(for: prepared) : sharedPlans.plan(for: prepared),
+      let pattern = prepared.pattern
     else { return nil }
     if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
     plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.constants.count)
@@ -116,8 +140,13 @@ extension SQLSession {
       return nil
     }
     if runner !== known {
-      guard !plan.statement.mayPass, runner.plan.parameterTypes.allSatisfy(\.id.readsAsConstantsDo),
-        let fitness = runner.plan.fitness(database.statistics, isReplanned: runner.replanning?.isForIntervals == false),
+      guard !plan.statement.mayPass,
+        zip(pattern.key.types, runner.plan.parameterTypes).allSatisfy({ $0 != .unknown || $1.id.readsAsConstantsDo }),
+        let fitness = pattern.constants.isEmpty
+          ? .certain
+          : runner.plan.fitness(
+            database.statistics, isReplanned: runner.replanning?.isForIntervals == false,
+            trustsBounds: !pattern.isLearned),
         // Statements in functions have no clock of their own to be judged by.
         fitness == .certain || !isDynamic
       else {
@@ -173,13 +202,13 @@ extension SQLSession {
 
 extension TypeID {
   /// Whether a text is the same value as a parameter as it is as a constant: not where a column's fields say how it is read, as
-  /// with intervals, or the catalog does.
+  /// with intervals, or where it names what the catalog has.
   fileprivate var readsAsConstantsDo: Bool {
-    switch self {
+    switch element ?? self {
     case .bool, .int2, .int4, .int8, .float4, .float8, .numeric, .text, .varchar, .bpchar, .bytea, .uuid, .date, .time,
-      .timestamp, .timestamptz, .json, .jsonb:
+      .timetz, .timestamp, .timestamptz, .json, .jsonb, .inet, .cidr, .citext, .hstore:
       true
-    default: false
+    default: (element ?? self).isEnumeration
     }
   }
 }

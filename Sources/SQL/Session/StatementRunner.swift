@@ -282,6 +282,9 @@ package final class PreparedStatement {
   /// Of a simple query or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
   var pattern: StatementPattern?
   var shared: SharedPlans.Plan?
+  private(set) var mayShare = false
+  /// Of CALL: its procedure and arguments.
+  var call: KeptCall?
   /// Of a cursor's query: what `updatable` last made of it.
   var withKey: (statement: PreparedStatement, target: Cursor.Target)?
   /// Of a pattern: it is not planned for more partitions of a table.
@@ -317,6 +320,12 @@ package final class PreparedStatement {
     self.parameterTypes = parameterTypes
     givenTypes = parameterTypes
     prepareTime = EvaluationContext.clock()
+  }
+
+  /// Lets it run by the plan of statements like it. It must have no parameters.
+  func offerToShare() {
+    guard let statement, text.utf8.count <= RepeatedStatements.longestText else { return }
+    (mayShare, pattern) = (true, StatementPattern(statement, text: text))
   }
 
   /// A statement within this one, or in its place: with the same parameters and variables.

@@ -7,7 +7,8 @@ import Testing
 @Suite struct SharedPlanTests {
   private static let columns = [
     "int2", "int4", "int8", "float4", "numeric(5, 2)", "text", "varchar(3)", "char(3)", "bool", "date", "timestamp(0)",
-    "timestamptz", "uuid", "jsonb", "bytea", "interval day", "positive", "mood", "int[]",
+    "timestamptz", "uuid", "jsonb", "bytea", "interval day", "positive", "mood", "int[]", "mood[]", "inet",
+    "varchar(1)[]",
   ]
   private static let constants = [
     ["0", "1", "-1", "7", "40000", "2147483647", "-2147483648"], ["2147483648", "-9223372036854775808"],
@@ -18,6 +19,8 @@ import Testing
       "'03/02/2020'", "'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'", #"'{"a": 1}'"#, "'{1}'", "'glad'", "'NaN'",
     ],
     ["'2020-02-03'::date", "'x'::date", "'1999-12-31'::date"], ["'abcd'::varchar(2)", "'a'::varchar(2)"],
+    ["'{1}'", "'{1,NULL}'", "'{glad}'", "'{}'", "'{{1},{1}}'"], ["'1'", "'glad'"], ["'10.0.0.1'", "'10.0.0.0/8'"],
+    ["interval '1'", "interval '25 hours'", "interval '-1 day'"], ["interval '1' day", "interval '2' day"],
   ]
   private static let statements = [
     "INSERT INTO t VALUES (#, ?) RETURNING *", "INSERT INTO t (id, v) VALUES (#, ?), (#, ?)",
@@ -41,6 +44,38 @@ import Testing
     "SELECT * FROM t WHERE id = # AND v ->> 'a' = ?", "SELECT * FROM t WHERE id = # AND v -> 'a' IN (?, ?)",
     "SELECT v > ? AS is FROM t WHERE id = # GROUP BY ROLLUP (v > ?), v ORDER BY 1",
   ]
+  /// Those whose constants are taken out only when they are seen to vary.
+  private static let learned = [
+    "SELECT ?", "SELECT ?, ? AS x, v FROM t WHERE id = # ORDER BY 1", "SELECT pg_typeof(?)", "SELECT - ?, -(?)",
+    "SELECT concat(?, 'a'), format('%s %L', ?, ?), json_build_object('a', ?), jsonb_build_array(?)",
+    "SELECT to_json(?)", "SELECT date(?)", "SELECT ? || ?", "SELECT v || ? FROM t WHERE id = #", "SELECT ARRAY[?, ?]",
+    "SELECT ARRAY[?]::int[]", "SELECT ?::numeric(5, 1), CAST(? AS text)", "SELECT ?::positive", "SELECT ?::text::int2",
+    "SELECT #::text::date", "SELECT ?::mood",
+    "SELECT coalesce(v, ?), greatest(v, ?), least(?, ?) FROM t WHERE id = #", "SELECT coalesce(?, 1 / (# - 3))",
+    "SELECT CASE WHEN v = ? THEN ? ELSE v END FROM t WHERE id = #",
+    "SELECT CASE v WHEN ? THEN # END FROM t WHERE id = #",
+    "SELECT ? BETWEEN date '2020-02-03' AND timestamp '2020-02-03 01:00', #", "SELECT ? AT TIME ZONE 'Asia/Tokyo'",
+    "SELECT twice(?), twice(b => #, a => ?)", "SELECT same(?)", "SELECT listed(?, ?)", "SELECT array_append(NULL, ?)",
+    "SELECT * FROM rows_of(?)", "SELECT * FROM generate_series(1, #)", "SELECT * FROM unnest(ARRAY[?, ?]) u",
+    "SELECT * FROM lower(?)", "SELECT generate_series(#, 3), ?", "SELECT * FROM (VALUES (?), (?)) x",
+    "SELECT ? UNION ALL SELECT v FROM t WHERE id = #", "SELECT x = 1 FROM (SELECT ? AS x) s",
+    "SELECT DISTINCT ? FROM t WHERE id IN (#, #)", "SELECT DISTINCT ON (id + #) id + # FROM t WHERE id = 1",
+    "SELECT id + # FROM t WHERE id = 1 GROUP BY ROLLUP (id + 2), id ORDER BY 1",
+    "SELECT count(?), max(?) FROM t WHERE id = #",
+    "SELECT * FROM t WHERE id = # + 1", "SELECT * FROM t WHERE ? = v AND # = id",
+    "SELECT * FROM t WHERE id = # AND v @> ?",
+    "SELECT * FROM t WHERE id = ANY ('{#,#}') ORDER BY 1", "SELECT * FROM t WHERE id = 1 AND v = ANY (ARRAY[?, ?, ?])",
+    "SELECT * FROM t WHERE id = # AND v > timestamp '2020-02-04' - ?", "SELECT id FROM t ORDER BY id LIMIT 2 OFFSET ?",
+    "SELECT * FROM t WHERE id = 1 AND v LIKE '%' || ? || '%'", "INSERT INTO t SELECT #, ? RETURNING *",
+    "INSERT INTO t VALUES (#, ?) ON CONFLICT (id) DO UPDATE SET v = ? WHERE t.id <> # RETURNING *",
+    "INSERT INTO t SELECT #, ? WHERE NOT EXISTS (SELECT FROM t WHERE id = #) RETURNING *",
+    "UPDATE t SET v = coalesce(?, v) WHERE id = # RETURNING *", "UPDATE t SET v = v || ? WHERE id = 1 RETURNING *",
+    "UPDATE t SET v = CASE id WHEN # THEN ? ELSE v END WHERE id = 2 RETURNING *",
+    "UPDATE t SET v = n.v FROM (VALUES (#, ?)) n (id, v) WHERE t.id = n.id RETURNING *",
+    "WITH w AS (UPDATE t SET v = ? WHERE id = # RETURNING *) SELECT * FROM w",
+    "DELETE FROM t USING (SELECT # + 3 AS id) n WHERE t.id = n.id RETURNING *",
+    "SELECT count(*) FROM t; SELECT ? / (# - 3); SELECT sum(1 / (id - 7)) FROM t /* # */",
+  ]
   private static let changes = [
     "SET timezone = 'Asia/Tokyo'", "SET datestyle = 'ISO, DMY'", "RESET ALL", "ALTER TABLE t ALTER v TYPE text",
     "CREATE INDEX ON t (v)", "ANALYZE t",
@@ -56,23 +91,37 @@ import Testing
     return lines
   }
 
-  @Test(arguments: columns.indices)
-  func answersAreThoseOfPlansOfTheirOwn(_ column: Int) throws {
+  @Test(arguments: columns.indices, [false, true])
+  func answersAreThoseOfPlansOfTheirOwn(_ column: Int, _ areLearned: Bool) throws {
     var random = SeededRandomness(seed: UInt64(column))
     func one<T>(_ choices: [T]) -> T { choices[random.below(choices.count)] }
     let (test, oracle) = (try TestSQL(), try TestSQL())
     let (sharing, forgetting) = (test.session(), oracle.session())
     let setup = """
       CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('glad', '1');
-      CREATE TABLE t (id int PRIMARY KEY, v \(Self.columns[column])); INSERT INTO t (id) VALUES (1), (2)
+      CREATE TABLE t (id int PRIMARY KEY, v \(Self.columns[column])); INSERT INTO t (id) VALUES (1), (2);
+      CREATE FUNCTION twice(a text, b int = 2) RETURNS text LANGUAGE sql AS 'SELECT repeat(a, b)';
+      CREATE FUNCTION twice(a numeric, b int = 2) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN a * b; END';
+      CREATE FUNCTION same(anycompatible) RETURNS anycompatible LANGUAGE sql AS 'SELECT $1';
+      CREATE FUNCTION listed(VARIADIC positive[]) RETURNS text LANGUAGE sql AS 'SELECT $1::text';
+      CREATE FUNCTION rows_of(a bigint) RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM t WHERE id = a'
       """
-    #expect(sharing.lines(setup) == forgetting.lines(setup))
+    for session in [sharing, forgetting] { #expect(session.lines(setup).last == "CREATE FUNCTION") }
+    var runs = 0
     for _ in 0..<100 {
-      let (statement, constants, isDynamic) = (one(Self.statements), one(Self.constants), random.below(4) == 0)
-      for _ in 0..<8 {
+      let statement = one(areLearned ? Self.learned : Self.statements)
+      let (constants, isDynamic) = (one(Self.constants), random.below(4) == 0)
+      // What is set aside would stay so.
+      if areLearned {
+        runs += sharing.sharedPlanRuns
+        _ = sharing.lines("DISCARD PLANS")
+      }
+      for round in 0..<(areLearned ? 16 : 8) {
         var text = random.below(60) == 0 ? one(Self.changes) : statement
         while let place = text.firstIndex(of: "#") { text.replaceSubrange(place...place, with: "\(random.below(14))") }
         while let place = text.firstIndex(of: "?") { text.replaceSubrange(place...place, with: one(constants)) }
+        // Else a text that comes again has a plan of its own.
+        if areLearned { text = text.replacing(" ", with: String(repeating: " ", count: round + 1), maxReplacements: 1) }
         if isDynamic, text.hasPrefix("SELECT") || text.hasSuffix("*") {
           text = "DO $d$ DECLARE r record; BEGIN EXECUTE $q$\(text)$q$ INTO r; RAISE NOTICE '%', r; END $d$"
         }
@@ -82,7 +131,64 @@ import Testing
     }
     #expect(sharing.lines("TABLE t ORDER BY id") == forgetting.lines("TABLE t ORDER BY id"))
     // How many depends on the machine: a plan between bounds is set aside when it was slow.
-    #expect(sharing.sharedPlanRuns > 0)
+    #expect(runs + sharing.sharedPlanRuns > 0)
+  }
+
+  /// The eighth statement tells what varies, and the ninth is the second of that pattern.
+  @Test(arguments: [
+    "SELECT set_config('app.user', '#', false)", "SELECT nextval('s') + # > 0", "SELECT pg_try_advisory_xact_lock(#)",
+    "SELECT * FROM generate_series(1, #)", "SELECT id FROM t WHERE id = ANY ('{#,1}')",
+    "SELECT id FROM t WHERE id = # AND at > now() - interval '# days'",
+    "UPDATE t SET doc = jsonb_set(doc, '{a}', '#'), v = to_tsvector('english', 'w#') WHERE id = #",
+    "INSERT INTO t (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET doc = '#'",
+    "SELECT count(*) FROM t /* request # */",
+  ])
+  func whatIsSeenToVaryIsTakenOut(_ text: String) throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, at timestamptz, doc jsonb, v tsvector); CREATE SEQUENCE s")
+    for number in 0..<12 {
+      #expect(session.lines(text.replacing("#", with: "\(number)")).last?.hasPrefix("ERROR") == false)
+    }
+    #expect(session.sharedPlanRuns == 4)
+  }
+
+  @Test func aFewStatementsOfOneOutlineKeepPlansOfTheirOwn() throws {
+    let session = try TestSQL().session()
+    for round in 0..<30 { #expect(session.lines("SELECT abs(\(round % 3))") == ["abs", "\(round % 3)"]) }
+    #expect(session.sharedPlanRuns == 0)
+  }
+
+  @Test func aConstantThatBeginsToVaryIsNotTakenForTheOldOne() throws {
+    let session = try TestSQL().session()
+    for round in 0..<24 {
+      #expect(session.lines("SELECT \(round) + \(round / 12) AS n") == ["n", "\(round + round / 12)"])
+    }
+    #expect(session.sharedPlanRuns == 4 + 11)
+  }
+
+  /// A pool says it after each request.
+  @Test func discardAllLeavesNothingOfASessionInThePlansThatStay() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE SCHEMA a; CREATE TABLE a.t (id int PRIMARY KEY); CREATE TABLE t (LIKE a.t INCLUDING ALL);
+      INSERT INTO a.t VALUES (1); CREATE ROLE reader; GRANT SELECT ON t TO reader; ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+      INSERT INTO t VALUES (2)
+      """)
+    func counts() -> [String?] {
+      [1, 1, 1, 2, 2, 2].map { session.lines("SELECT count(*) FROM t WHERE id = \($0)").last }
+    }
+    let usual = counts()
+    for change in ["SET search_path = a", "SET ROLE reader", "CREATE TEMP TABLE t (id int PRIMARY KEY)"] {
+      _ = session.lines(change)
+      #expect(counts() != usual)
+      _ = session.lines("DISCARD ALL")
+      #expect(counts() == usual)
+    }
+    let pooled = try TestSQL().session()
+    _ = pooled.lines("CREATE TABLE t (id int PRIMARY KEY)")
+    for id in 0..<5 { _ = [pooled.lines("SELECT FROM t WHERE id = \(id)"), pooled.lines("DISCARD ALL")] }
+    #expect(pooled.sharedPlanRuns == 4)
   }
 
   @Test func rightsAndPoliciesAreThoseOfNow() throws {

@@ -22,6 +22,32 @@ import Values
     #expect(try session.statement("").columns?.map(\.name) == ["b", "c"])
   }
 
+  @Test func aPreparedCallFindsTheProcedureOfNow() throws {
+    let session = try TestSQL().session()
+    func define(_ name: String, _ told: String) -> String {
+      "CREATE OR REPLACE PROCEDURE \(name)(a int, INOUT b text) LANGUAGE sql AS $$ SELECT '\(told)' || a $$"
+    }
+    _ = session.lines("CREATE SCHEMA s; CREATE ROLE other; \(define("p", "first")); \(define("s.p", "far"))")
+    try session.prepare("c", "CALL p($1, NULL)")
+    let steps = [
+      ("", "first"), (define("p", "second"), "second"), ("SET search_path = s", "far"), ("RESET ALL", "second"),
+    ]
+    func call(_ number: Int64) throws(SQLError) -> [String] {
+      let sink = TextSink(session)
+      try session.execute(try session.bind("", statement: "c", parameters: [.int(number)]), sink)
+      try session.sync()
+      return sink.lines
+    }
+    for (change, told) in steps {
+      _ = session.lines(change)
+      for number: Int64 in 1...2 { #expect(try call(number).prefix(2) == ["b", "\(told)\(number)"]) }
+    }
+    _ = session.lines("REVOKE EXECUTE ON PROCEDURE p FROM PUBLIC")
+    _ = try call(3)
+    _ = session.lines("SET ROLE other")
+    #expect(#expect(throws: SQLError.self) { try call(4) }?.state == .insufficientPrivilege)
+  }
+
   @Test(arguments: ["", " FOR UPDATE"]) func aCursorGetsItsValues(locking: String) throws {
     let session = try TestSQL().session()
     _ = session.lines("CREATE TABLE t AS SELECT generate_series(1, 3) AS id; BEGIN")
