@@ -148,6 +148,9 @@ extension Binder {
         hint: isInsert ? "Use OVERRIDING SYSTEM VALUE to override." : nil, column: column.name)
     }
     if column.identity != nil, overriding == .user { return nil }
+    if case .parameter(let number) = bound.node, bound.type.id == .unknown, column.type.modifier >= 0 {
+      fittedParameters.append((number, column.type.base))
+    }
     return try resolver.assign(bound, to: column.type, column: column.name)
   }
 

@@ -33,6 +33,8 @@ package final class Binder {
   var recordFields: [FrameSlot: [(name: String, value: TypedExpression)]] = [:]
   /// Parameters that stand in ROW(…): text, if nothing says otherwise.
   var rowParameters: Set<Int> = []
+  /// Parameters that get their type from a column with a length or a precision: a literal in their place has to fit at once.
+  var fittedParameters: [(number: Int, type: SQLType)] = []
   /// Relations that the statement names: for locks, and for the dependencies of views.
   var relationsUsed: Set<ObjectID> = []
   /// Types of applications' own that the statement names.

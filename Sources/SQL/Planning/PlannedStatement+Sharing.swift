@@ -44,6 +44,7 @@ extension PlannedStatement {
     // How many rows a function gives may depend on its arguments, and on that how they are joined.
     guard isPlain, functions == 0 || functions + scans.count == 1, scans.count <= Self.mostScans else { return nil }
     if isReplanned { return .byKinds }
+    if functions > 0 { return .likely }
     if scans.allSatisfy({ $0.plan.path.isPoint || $0.plan.path.isKeyList }) { return .certain }
     if trustsBounds, scans.count == 1, scans[0].plan.path.hasBounds, !Self.mayMissIndex(scans[0].plan) {
       return .likely

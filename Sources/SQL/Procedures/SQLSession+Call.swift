@@ -11,11 +11,21 @@ struct KeptCall {
 extension [TypedExpression] {
   /// Nil unless all are constants or parameters. A plan for those would take longer than most statements that they are given to.
   func plainValues(_ parameters: [Datum]) -> [Datum]? {
-    let values = compactMap { expression -> Datum? in
-      guard case .parameter(let number) = expression.node else { return expression.constantValue }
-      return parameters.indices.contains(number - 1) ? parameters[number - 1] : nil
-    }
+    let values = compactMap { $0.plainValue(parameters) }
     return values.count == count ? values : nil
+  }
+}
+
+extension TypedExpression {
+  fileprivate func plainValue(_ parameters: [Datum]) -> Datum? {
+    switch node {
+    case .parameter(let number): parameters.indices.contains(number - 1) ? parameters[number - 1] : nil
+    // Drivers send a varchar for a text and an integer for a bigint.
+    case .cast(let inner, .relabel) where inner.type.id == .varchar && type == .text: inner.plainValue(parameters)
+    case .cast(let inner, .function(let cast)) where inner.type.id == .int4 && type == .int8 && cast.routine == 0:
+      inner.plainValue(parameters)
+    default: constantValue
+    }
   }
 }
 

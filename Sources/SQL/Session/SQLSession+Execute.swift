@@ -312,6 +312,7 @@ extension SQLSession {
     prepared.plannedSizes = database.statistics.sizes.generation
     let planned = try SQLSession.plan(statement, binder, planner)
     (prepared.mayPass, prepared.namesTime) = (binder.mayPass, binder.namesTime)
+    prepared.fittedParameters = binder.fittedParameters
     prepared.tableMarks = database.statistics.marks(planner.counted)
     let columns = planned.returnsRows ? planned.columns.map(\.description) : nil
     if prepared.isResultFixed {

@@ -283,7 +283,7 @@ extension SQLSession {
     writer.statement(prepare.statement)
     let statement = PreparedStatement(
       text: writer.text, statement: prepare.statement, position: 0, parameterTypes: types)
-    _ = try plan(statement)
+    _ = try runner(statement)
     (statement.isResultFixed, statement.areTypesFixed) = (true, true)
     statement.isFromSQL = true
     prepared[prepare.name.text] = statement

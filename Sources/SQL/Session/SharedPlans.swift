@@ -11,14 +11,16 @@ internal import Values
 //    (VaryingConstants.swift).
 // 2. Its plan is used where no value could have a much better one (PlannedStatement+Sharing.swift), and else those for
 //    kinds of values (KindPlans.swift). Where that is not certain, it is set aside for a while when it has been slow.
-// 3. Where the pattern cannot be planned, or a constant cannot be read as its type, the statement is planned itself, and says
-//    so. That a value does not fit its column is found only when a row gets to it.
+// 3. Where the pattern cannot be planned, or a string is no value of its type or does not fit its column, the statement is
+//    planned itself, and says so. That one does not fit its cast is found only when a row gets to it.
 
 /// The plans of a session's patterns.
 struct SharedPlans {
   final class Plan {
     let key: StatementPattern.Key
     let hash: Int
+    /// Whether a slow run tells against it whatever its fitness: constants that were folded may be computed for each row now.
+    let isOnTrial: Bool
     let statement: PreparedStatement
     var lastUse: UInt64 = 0
     /// How many statements are planned themselves before it is tried again.
@@ -30,7 +32,7 @@ struct SharedPlans {
     private static let enoughRuns = 4
 
     init(_ pattern: StatementPattern, text: String) {
-      (key, hash) = (pattern.key, pattern.hash)
+      (key, hash, isOnTrial) = (pattern.key, pattern.hash, pattern.isLearned && !pattern.constants.isEmpty)
       statement = PreparedStatement(text: text, statement: key.statement, position: 0, parameterTypes: key.types)
     }
 
@@ -135,7 +137,7 @@ extension SQLSession {
     let runner: StatementRunner
     do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
       // Waiting for a table is the same for both.
-      guard ["42", "22", "0A"].contains(error.state.rawValue.prefix(2)) else { throw error }
+      guard ["42", "22", "0A", "3F"].contains(error.state.rawValue.prefix(2)) else { throw error }
       plan.setAside()
       return nil
     }
@@ -163,7 +165,7 @@ extension SQLSession {
     }
     // Who has read all of a table meets everybody who writes to it.
     if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }
-    guard let values = values(pattern.constants, as: runner.plan.parameterTypes) else { return nil }
+    guard let values = values(pattern.constants, as: runner.plan.parameterTypes, plan.statement) else { return nil }
     var ofKind: StatementRunner?
     if plan.fitness == .byKinds {
       // Its second statement may be the same text again, which then keeps a plan of its own.
@@ -179,9 +181,11 @@ extension SQLSession {
     return (try self.runner(plan.statement, inPlaceOf: runner, .given(values), nil), values)
   }
 
-  private func values(_ constants: [StatementPattern.Constant], as types: [SQLType]) -> [Datum]? {
+  private func values(_ constants: [StatementPattern.Constant], as types: [SQLType], _ planned: PreparedStatement)
+    -> [Datum]?
+  {
     var arena: Arena?
-    return try? zip(constants, types).map { (constant, type) throws(SQLError) in
+    let values: [Datum]? = try? zip(constants, types).map { (constant, type) throws(SQLError) in
       switch constant {
       case .integer(let value): return .int(value)
       case .text(let text):
@@ -190,11 +194,19 @@ extension SQLSession {
         return try Bytes.with(text) { (bytes) throws(SQLError) in try parameter(bytes, type, isBinary: false, room) }
       }
     }
+    guard let values, let arena else { return values }
+    for (number, type) in planned.fittedParameters {
+      guard (try? TypeModifier.apply(values[number - 1].value(in: arena), type, explicit: false, arena)) != nil else {
+        return nil
+      }
+    }
+    return values
   }
 
   /// After the statement has run by its pattern's plan.
   func judge(_ plan: SharedPlans.Plan) {
-    if plan.fitness != .certain, SlowStatements.roughClock() &- statementStart > SharedPlans.patience {
+    if plan.fitness != .certain || plan.isOnTrial, SlowStatements.roughClock() &- statementStart > SharedPlans.patience
+    {
       plan.setAside()
     }
   }

@@ -289,6 +289,8 @@ package final class PreparedStatement {
   var withKey: (statement: PreparedStatement, target: Cursor.Target)?
   /// Of a pattern: it is not planned for more partitions of a table.
   var mostMembers = Int.max
+  /// `Binder.fittedParameters` of its last plan.
+  var fittedParameters: [(number: Int, type: SQLType)] = []
   var rowsRead = RowsRead.all
   /// Of EXECUTE in a function, until it is planned: what it may be kept under.
   var dynamicKey: RepeatedStatements.Key?

@@ -198,6 +198,8 @@ struct TakenConstants {
     case .string(let text): changed = parameter(for: expression, .text(text), .unknown)
     case .cast(let operand, let type, let form):
       guard case .string(let text) = operand.kind else { return isWide ? operands(of: expression) : expression }
+      // Such a literal is refused wherever it stands if it does not fit, and counts as a constant where functions are inlined.
+      if isWide, !type.modifiers.isEmpty { break }
       changed.kind = .cast(
         parameter(for: operand, .text(text), type.isPlainInterval ? .interval : .unknown), type, form)
     case .function(var call) where !isWide:

@@ -48,7 +48,8 @@ import Testing
   private static let learned = [
     "SELECT ?", "SELECT ?, ? AS x, v FROM t WHERE id = # ORDER BY 1", "SELECT pg_typeof(?)", "SELECT - ?, -(?)",
     "SELECT concat(?, 'a'), format('%s %L', ?, ?), json_build_object('a', ?), jsonb_build_array(?)",
-    "SELECT to_json(?)", "SELECT date(?)", "SELECT ? || ?", "SELECT v || ? FROM t WHERE id = #", "SELECT ARRAY[?, ?]",
+    "SELECT coalesce(#, '#0'::numeric(2))", "SELECT ?, #, nowhere.f()", "SELECT to_json(?)", "SELECT date(?)",
+    "SELECT ? || ?", "SELECT v || ? FROM t WHERE id = #", "SELECT ARRAY[?, ?]",
     "SELECT ARRAY[?]::int[]", "SELECT ?::numeric(5, 1), CAST(? AS text)", "SELECT ?::positive", "SELECT ?::text::int2",
     "SELECT #::text::date", "SELECT ?::mood",
     "SELECT coalesce(v, ?), greatest(v, ?), least(?, ?) FROM t WHERE id = #", "SELECT coalesce(?, 1 / (# - 3))",

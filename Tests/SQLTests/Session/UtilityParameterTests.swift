@@ -22,6 +22,20 @@ import Values
     #expect(try session.statement("").columns?.map(\.name) == ["b", "c"])
   }
 
+  @Test func aCallTakesTheTypesThatDriversSend() throws {
+    let session = try TestSQL().session()
+    _ = session.lines(
+      """
+      CREATE DOMAIN big AS bigint CHECK (VALUE > 9);
+      CREATE PROCEDURE p(a bigint, INOUT b text) LANGUAGE sql AS 'SELECT b || a * 10000000000';
+      CREATE PROCEDURE q(a big) LANGUAGE sql AS 'SELECT 1'
+      """)
+    let lines = try run(
+      session, "CALL p($1::int, $2::varchar)", [.int(-4), .text("x")], types: ["integer", "character varying"])
+    #expect(lines.prefix(2) == ["b", "x-40000000000"])
+    #expect(throws: SQLError.self) { try run(session, "CALL q($1::int)", [.int(4)], types: ["integer"]) }
+  }
+
   @Test func aPreparedCallFindsTheProcedureOfNow() throws {
     let session = try TestSQL().session()
     func define(_ name: String, _ told: String) -> String {
