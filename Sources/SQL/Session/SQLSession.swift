@@ -99,6 +99,8 @@ package final class SQLSession {
   var prepared: [String: PreparedStatement] = [:]
   @safe @exclusivity(unchecked) var repeated = RepeatedStatements()
   @safe @exclusivity(unchecked) var sharedPlans = SharedPlans()
+  /// From so many microseconds on, planning is next to nothing beside running. Tests keep the clock out by it.
+  package var sharingPatience: Int64 = 20_000
   /// Of EXECUTE in functions. Apart, because statements there have writers of their own.
   var dynamicStatements = RepeatedStatements()
   var dynamicPlans = SharedPlans()

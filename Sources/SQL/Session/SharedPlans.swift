@@ -60,9 +60,6 @@ struct SharedPlans {
   /// The scan of each partition has its own copy of all parameters, at about a kilobyte each.
   static func mostMembers(parameters: Int) -> Int { (RepeatedStatements.hasPlenty ? 1200 : 100) / (parameters + 8) }
 
-  /// From so many microseconds on, planning is next to nothing beside running.
-  static let patience: Int64 = 20_000
-
   private var kept: [Plan] = []
   private var seen = SeenHashes()
   private var varying = VaryingConstants()
@@ -205,10 +202,8 @@ extension SQLSession {
 
   /// After the statement has run by its pattern's plan.
   func judge(_ plan: SharedPlans.Plan) {
-    if plan.fitness != .certain || plan.isOnTrial, SlowStatements.roughClock() &- statementStart > SharedPlans.patience
-    {
-      plan.setAside()
-    }
+    guard plan.fitness != .certain || plan.isOnTrial else { return }
+    if SlowStatements.roughClock() &- statementStart > sharingPatience { plan.setAside() }
   }
 }
 

@@ -82,6 +82,13 @@ import Testing
     "CREATE INDEX ON t (v)", "ANALYZE t",
   ]
 
+  /// A session that sets no plan aside for its time.
+  private func patient() throws -> SQLSession {
+    let session = try TestSQL().session()
+    session.sharingPatience = .max
+    return session
+  }
+
   /// With the place of an error.
   private func answer(_ session: SQLSession, _ text: String) -> [String] {
     let lines = session.lines(text)
@@ -96,8 +103,7 @@ import Testing
   func answersAreThoseOfPlansOfTheirOwn(_ column: Int, _ areLearned: Bool) throws {
     var random = SeededRandomness(seed: UInt64(column))
     func one<T>(_ choices: [T]) -> T { choices[random.below(choices.count)] }
-    let (test, oracle) = (try TestSQL(), try TestSQL())
-    let (sharing, forgetting) = (test.session(), oracle.session())
+    let (sharing, forgetting) = (try patient(), try patient())
     let setup = """
       CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('glad', '1');
       CREATE TABLE t (id int PRIMARY KEY, v \(Self.columns[column])); INSERT INTO t (id) VALUES (1), (2);
@@ -131,7 +137,6 @@ import Testing
       }
     }
     #expect(sharing.lines("TABLE t ORDER BY id") == forgetting.lines("TABLE t ORDER BY id"))
-    // How many depends on the machine: a plan between bounds is set aside when it was slow.
     #expect(runs + sharing.sharedPlanRuns > 0)
   }
 
@@ -145,7 +150,7 @@ import Testing
     "SELECT count(*) FROM t /* request # */",
   ])
   func whatIsSeenToVaryIsTakenOut(_ text: String) throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, at timestamptz, doc jsonb, v tsvector); CREATE SEQUENCE s")
     for number in 0..<12 {
       #expect(session.lines(text.replacing("#", with: "\(number)")).last?.hasPrefix("ERROR") == false)
@@ -153,14 +158,23 @@ import Testing
     #expect(session.sharedPlanRuns == 4)
   }
 
+  @Test(arguments: [("SELECT abs(#)", 1), ("SELECT id FROM t WHERE id = #", 19), ("SELECT id FROM t /* # */", 12)])
+  func aSlowRunTellsAgainstLearnedParameters(_ text: String, _ runs: Int) throws {
+    let session = try patient()
+    session.sharingPatience = .min
+    _ = session.lines("CREATE TABLE t (id int PRIMARY KEY)")
+    for number in 0..<20 { _ = session.lines(text.replacing("#", with: "\(number)")) }
+    #expect(session.sharedPlanRuns == runs)
+  }
+
   @Test func aFewStatementsOfOneOutlineKeepPlansOfTheirOwn() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     for round in 0..<30 { #expect(session.lines("SELECT abs(\(round % 3))") == ["abs", "\(round % 3)"]) }
     #expect(session.sharedPlanRuns == 0)
   }
 
   @Test func aConstantThatBeginsToVaryIsNotTakenForTheOldOne() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     for round in 0..<24 {
       #expect(session.lines("SELECT \(round) + \(round / 12) AS n") == ["n", "\(round + round / 12)"])
     }
@@ -169,7 +183,7 @@ import Testing
 
   /// A pool says it after each request.
   @Test func discardAllLeavesNothingOfASessionInThePlansThatStay() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE SCHEMA a; CREATE TABLE a.t (id int PRIMARY KEY); CREATE TABLE t (LIKE a.t INCLUDING ALL);
@@ -186,14 +200,14 @@ import Testing
       _ = session.lines("DISCARD ALL")
       #expect(counts() == usual)
     }
-    let pooled = try TestSQL().session()
+    let pooled = try patient()
     _ = pooled.lines("CREATE TABLE t (id int PRIMARY KEY)")
     for id in 0..<5 { _ = [pooled.lines("SELECT FROM t WHERE id = \(id)"), pooled.lines("DISCARD ALL")] }
     #expect(pooled.sharedPlanRuns == 4)
   }
 
   @Test func rightsAndPoliciesAreThoseOfNow() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3); CREATE ROLE reader;
@@ -209,7 +223,7 @@ import Testing
   }
 
   @Test func aTransactionSharesPlansOverItsOwnDefinitions() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     for (type, sum) in [("int", "12"), ("numeric", "10.8")] {
       _ = session.lines("BEGIN; CREATE TABLE t (v \(type))")
       for value in [1.6, 3.6, 5.6] { _ = session.lines("INSERT INTO t VALUES (\(value))") }
@@ -220,7 +234,7 @@ import Testing
   }
 
   @Test func whatTransactionsSetForThemselvesIsSeen() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.t (id int PRIMARY KEY, v text); CREATE TABLE b.t (LIKE a.t INCLUDING ALL);
@@ -244,7 +258,7 @@ import Testing
   }
 
   @Test func whatLooksAlikeOrPassesIsNotKept() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY, v text, at timestamptz);
@@ -266,7 +280,7 @@ import Testing
 
   /// A rare value of a partial index, say, must not get the plan of any value.
   @Test func plansThatReadWholeTablesAreNotShared() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, state int); CREATE INDEX ON t (id) WHERE state = 1")
     for state in 0..<5 { _ = session.lines("SELECT id FROM t WHERE state = \(state)") }
     #expect(session.sharedPlanRuns == 0)
@@ -277,7 +291,7 @@ import Testing
     ("name LIKE 'n1#%'", "name LIKE '%1#'"), ("state = 1 AND id > #", "state = 2 AND id > #"),
   ])
   func valuesOfOneKindShareAPlan(_ some: String, _ others: String) throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY, name text, state int); CREATE INDEX ON t (name);
@@ -295,7 +309,7 @@ import Testing
   }
 
   @Test func listsOfSimilarLengthsShareAPlan() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 9)")
     for length in 1...8 {
       let list = (1...length).map { "\($0 * 2)" }.joined(separator: ", ")
@@ -306,7 +320,7 @@ import Testing
   }
 
   @Test func serializableTransactionsReadNoMoreByASharedPlan() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE kind (id int); INSERT INTO kind VALUES (1), (2);
@@ -322,7 +336,7 @@ import Testing
 
   /// Their product would be a hundred million keys.
   @Test func severalListsAreNotMultiplied() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       "CREATE TABLE t (a int, b int, c int, d int, PRIMARY KEY (a, b, c, d)); INSERT INTO t VALUES (5, 5, 5, 5)")
     for form in ["# IN (?)", "# = ANY (ARRAY[?])"] {
@@ -336,7 +350,7 @@ import Testing
 
   @Test(arguments: ["doc ->> 'name' = 'n#'", "doc -> 'in' -> 0 = '#'", "doc ->> 'name' IN ('n#', 'm#')"])
   func membersCountAsColumns(_ condition: String) throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE t AS SELECT i AS id, jsonb_build_object('name', 'n' || i, 'in', ARRAY[i]) doc FROM generate_series(1, 500) i;
@@ -349,7 +363,7 @@ import Testing
   }
 
   @Test func partitionsAreChosenByEachStatementsConstants() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY, n int) PARTITION BY RANGE (id); CREATE TABLE rest PARTITION OF t DEFAULT;
@@ -364,7 +378,7 @@ import Testing
   }
 
   @Test func longListsForManyPartitionsAreNotShared() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id)")
     for id in 0..<20 { _ = session.lines("CREATE TABLE t\(id) PARTITION OF t FOR VALUES IN (\(id))") }
     _ = session.lines("INSERT INTO t SELECT generate_series(0, 19)")
@@ -378,7 +392,7 @@ import Testing
   }
 
   @Test func aPlanThatIsMadeAnewAllTheTimeIsSetAside() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY)")
     for id in 0..<20 {
       _ = session.lines("SET timezone = \(id % 2)")
@@ -397,7 +411,7 @@ import Testing
     ("c.even = # AND EXISTS (SELECT FROM c d WHERE d.even = c.id AND d.skewed > #)", false),
   ])
   func joinsAreSharedWhereNoValueStandsOut(_ condition: String, _ isShared: Bool) throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines(
       """
       CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p SELECT generate_series(0, 2999);
@@ -413,7 +427,7 @@ import Testing
   }
 
   @Test func whatAnIndexMayServeOnlyForSomeValuesIsNotShared() throws {
-    let session = try TestSQL().session()
+    let session = try patient()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, name text, state int); CREATE INDEX ON t (name)")
     for id in 0..<3 { _ = session.lines("SELECT id FROM t WHERE id > \(id) AND name LIKE 'a\(id)%'") }
     _ = session.lines("CREATE INDEX ON t (id) WHERE state = 1")
