@@ -209,7 +209,9 @@ extension Activation {
       for statement in all { statement.transitions = transitionTables }
       guard parsed.count == 1 else { return (all, arguments) }
       all[0].dynamicKey = key
-      if key != nil, types.isEmpty, parsed[0].parameterCount == 0 { all[0].offerToShare() }
+      if key != nil, types.isEmpty, parsed[0].parameterCount == 0 {
+        all[0].pattern = session.dynamicPlans.pattern(of: parsed[0].statement, text: text)
+      }
       return (all, arguments)
     } catch { throw Activation.placed(error, in: text) }
   }

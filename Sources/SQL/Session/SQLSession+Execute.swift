@@ -36,7 +36,7 @@ extension SQLSession {
         statements.count > 1 ? String(decoding: bytes[parsed.range], as: UTF8.self) : text
       let prepared = PreparedStatement(text: own, statement: parsed.statement, position: 0, parameterTypes: [])
       prepared.isSimple = true
-      if parsed.parameterCount == 0 { prepared.offerToShare() }
+      if parsed.parameterCount == 0 { prepared.pattern = sharedPlans.pattern(of: parsed.statement, text: own) }
       if index > 0 {
         startClock(follows: true)
         sink.statementBegins()
@@ -183,7 +183,7 @@ extension SQLSession {
       hasRun = true
       return try repeating(&hasShown) { (hasShown) throws(SQLError) in
         prepared.shared = nil
-        let shared = prepared.mayShare && measurement == nil ? try self.sharedRunner(prepared) : nil
+        let shared = prepared.pattern == nil || measurement != nil ? nil : try self.sharedRunner(prepared)
         let runner =
           if let shared { shared.runner } else { try self.runner(prepared, for: .given(parameters), measurement) }
         let memory = ProcessMemory.takenByThread

@@ -109,9 +109,9 @@ extension SQLSession {
   /// The unnamed statement, which many drivers make anew for each time that they run it.
   private func makeUnnamed(_ text: String, _ types: [SQLType]) throws(SQLError) -> PreparedStatement {
     let key = RepeatedStatements.Key(
-      text: text, types: types, isSimple: false, escapesStrings: settings.frequent.escapesStrings)
+      text: text.withoutTags, types: types, isSimple: false, escapesStrings: settings.frequent.escapesStrings)
     if block != .failed, let known = repeated.find(key, settings: settings.meaning) {
-      known.isResultFixed = false
+      (known.text, known.isResultFixed) = (text, false)
       try inferringTypes(of: known) { () throws(SQLError) in _ = try self.runner(known) }
       return known
     }

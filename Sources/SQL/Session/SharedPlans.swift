@@ -38,12 +38,6 @@ struct SharedPlans {
 
     var servesAll: Bool { pause == 0 && (fitness == .certain || fitness == .likely) }
 
-    func unlessAside() -> Plan? {
-      guard pause > 0 else { return self }
-      pause -= 1
-      return nil
-    }
-
     func setAside() {
       (pause, runs, wasted) = (1000, Self.enoughRuns, 0)
       statement.runner = nil
@@ -71,29 +65,28 @@ struct SharedPlans {
     kept.first { $0.hash == pattern.hash }?.statement
   }
 
-  /// That of its pattern, which may be another one afterwards; nil if that is new or set aside.
-  mutating func plan(for prepared: PreparedStatement) -> Plan? {
+  /// The pattern by which a text without parameters may share a plan.
+  mutating func pattern(of statement: Syntax.Statement, text: String) -> StatementPattern? {
+    guard text.utf8.count <= RepeatedStatements.longestText else { return nil }
+    let usual = StatementPattern(statement, text: text)
+    if let usual, kept.contains(where: { $0.hash == usual.hash }) { return usual }
+    guard let learned = varying.pattern(of: statement, text: text) else { return usual }
+    // The usual pattern knows more of its constants: one that comes again is better, unless the other's plan needs none of them.
+    guard let usual, !kept.contains(where: { $0.hash == learned.hash && $0.servesAll }), seen.repeats(usual.hash) else {
+      return learned
+    }
+    return usual
+  }
+
+  /// The pattern's, unless it comes for the first time or is set aside.
+  mutating func plan(for pattern: StatementPattern, text: String) -> Plan? {
     uses += 1
-    if let known = prepared.pattern.flatMap({ find($0) }) { return known.unlessAside() }
-    let learned = prepared.statement.flatMap { varying.pattern(of: $0, text: prepared.text) }
-    let known = learned.flatMap { find($0) }
-    // The usual pattern knows more of its constants: it comes first, unless the other's plan needs none of them.
-    if known?.servesAll != true, let made = prepared.pattern.flatMap({ add($0, text: prepared.text) }) { return made }
-    guard let learned, let plan = known == nil ? add(learned, text: prepared.text) : known?.unlessAside() else {
+    if let known = kept.first(where: { $0.hash == pattern.hash && $0.key == pattern.key }) {
+      known.lastUse = uses
+      guard known.pause > 0 else { return known }
+      known.pause -= 1
       return nil
     }
-    prepared.pattern = learned
-    return plan
-  }
-
-  private func find(_ pattern: StatementPattern) -> Plan? {
-    let known = kept.first { $0.hash == pattern.hash && $0.key == pattern.key }
-    known?.lastUse = uses
-    return known
-  }
-
-  /// Unless it comes for the first time.
-  private mutating func add(_ pattern: StatementPattern, text: String) -> Plan? {
     guard seen.repeats(pattern.hash), !ProcessMemory.isTight else { return nil }
     while kept.count >= RepeatedStatements.mostKept,
       let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse })
@@ -124,9 +117,9 @@ extension SQLSession {
   /// The runner of the statement's pattern, and its constants as parameters; nil if it is to be planned itself.
   func sharedRunner(_ prepared: PreparedStatement) throws(SQLError) -> (runner: StatementRunner, values: [Datum])? {
     let isDynamic = !prepared.isSimple
-    guard prepared.mayShare, prepared.runner == nil,
-      let plan = isDynamic ? dynamicPlans.plan(for: prepared) : sharedPlans.plan(for: prepared),
-      let pattern = prepared.pattern
+    guard let pattern = prepared.pattern, prepared.runner == nil,
+      let plan = isDynamic
+        ? dynamicPlans.plan(for: pattern, text: prepared.text) : sharedPlans.plan(for: pattern, text: prepared.text)
     else { return nil }
     if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
     plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.constants.count)

@@ -245,7 +245,7 @@ enum CommandTag {
 
 /// A statement that was parsed, and planned as far as its catalog is known.
 package final class PreparedStatement {
-  package let text: String
+  package internal(set) var text: String
   /// Nil for an empty query string.
   package let statement: Syntax.Statement?
   let position: Int
@@ -282,7 +282,6 @@ package final class PreparedStatement {
   /// Of a simple query or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
   var pattern: StatementPattern?
   var shared: SharedPlans.Plan?
-  private(set) var mayShare = false
   /// Of CALL: its procedure and arguments.
   var call: KeptCall?
   /// Of a cursor's query: what `updatable` last made of it.
@@ -322,12 +321,6 @@ package final class PreparedStatement {
     self.parameterTypes = parameterTypes
     givenTypes = parameterTypes
     prepareTime = EvaluationContext.clock()
-  }
-
-  /// Lets it run by the plan of statements like it. It must have no parameters.
-  func offerToShare() {
-    guard let statement, text.utf8.count <= RepeatedStatements.longestText else { return }
-    (mayShare, pattern) = (true, StatementPattern(statement, text: text))
   }
 
   /// A statement within this one, or in its place: with the same parameters and variables.
