@@ -283,7 +283,8 @@ extension SQLSession {
     writer.statement(prepare.statement)
     let statement = PreparedStatement(
       text: writer.text, statement: prepare.statement, position: 0, parameterTypes: types)
-    _ = try runner(statement)
+    // No runner yet: that would lock its tables, which a read-only transaction may not.
+    _ = try plan(statement)
     (statement.isResultFixed, statement.areTypesFixed) = (true, true)
     statement.isFromSQL = true
     prepared[prepare.name.text] = statement

@@ -22,6 +22,14 @@ import Values
     #expect(try session.statement("").columns?.map(\.name) == ["b", "c"])
   }
 
+  @Test func aReadOnlyTransactionMayPrepareAWrite() throws {
+    let session = try TestSQL().session()
+    _ = session.lines("CREATE TABLE t (v int)")
+    _ = session.lines("BEGIN READ ONLY")
+    #expect(session.lines("PREPARE p AS UPDATE t SET v = $1") == ["PREPARE"])
+    #expect(session.lines("EXECUTE p (1)") == ["ERROR 25006: cannot execute UPDATE in a read-only transaction"])
+  }
+
   @Test func aCallTakesTheTypesThatDriversSend() throws {
     let session = try TestSQL().session()
     _ = session.lines(
