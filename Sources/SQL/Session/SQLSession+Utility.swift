@@ -321,6 +321,7 @@ extension SQLSession {
         .featureNotSupported, "EXECUTE of prepared statement \"\(execute.name.text)\" is not supported",
         hint: "EXECUTE runs SELECT, INSERT, UPDATE, DELETE and MERGE. Run others by the driver that has prepared them.")
     }
+    if transaction?.isReadOnly == true, let verb = statement.statement?.writingVerb { throw readOnlyError(verb) }
     var hasShown = false
     return try repeating(&hasShown) { (hasShown) throws(SQLError) in
       var runner = try self.runner(statement)
