@@ -36,8 +36,7 @@ enum ShapeItems {
   static func need(near box: Box?, _ distance: Double = 0, column: TypeID) -> ItemNeed {
     guard let box else { return .anything }
     let size = max(abs(box.low.x), abs(box.low.y), abs(box.high.x), abs(box.high.y)) + distance
-    // The operators take for equal what is nearly so.
-    let reach = distance + 4 * Plane.epsilon + size * 1e-12
+    let reach = distance + allowance(size)
     return .shapes(
       ShapeSearch(
         levels: column == .point ? pointLevels : allLevels,
@@ -45,8 +44,45 @@ enum ShapeItems {
         y: place(box.low.y - reach)...place(box.high.y + reach)))
   }
 
+  /// How far from `point` at least the shape is whose item begins at `offset` of a key.
+  static func leastDistance(from point: Point, _ key: Bytes, at offset: Int) -> Double {
+    guard key.count >= offset + 17, case let level = key[offset], level < lastLevel else { return 0 }
+    let (high, low) = (
+      key.load(offset + 1, as: UInt64.self).byteSwapped, key.load(offset + 9, as: UInt64.self).byteSwapped
+    )
+    func gap(_ from: Double, _ shift: UInt64) -> Double {
+      let first = gathered(high >> shift) << 32 | gathered(low >> shift)
+      // A place is rounded, by less than a step.
+      let last = first + min(1 << UInt64(level), .max - first)
+      return max(0, coordinate(first - min(1, first)) - from, from - coordinate(last))
+    }
+    let (x, y) = (gap(point.x, 1), gap(point.y, 0))
+    let distance = max(x, y) < 1e150 ? (x * x + y * y).squareRoot() : max(x, y)
+    return distance.isFinite ? distance - allowance(max(abs(point.x), abs(point.y)) + distance) : 0
+  }
+
+  /// The operators round, and take for equal what is nearly so.
+  private static func allowance(_ size: Double) -> Double { 4 * Plane.epsilon + size * 1e-12 }
+
+  private static let origin = 0x1p20
+
+  private static func coordinate(_ place: UInt64) -> Double {
+    let steps = place < 1 << 63 ? 1 << 63 - place : place - 1 << 63
+    let size = Double(bitPattern: min(origin.bitPattern + steps, Double.greatestFiniteMagnitude.bitPattern)) - origin
+    return place < 1 << 63 ? -size : size
+  }
+
+  /// Every second bit, from the last.
+  private static func gathered(_ woven: UInt64) -> UInt64 {
+    var bits = woven & 0x5555_5555_5555_5555
+    bits = (bits | bits >> 1) & 0x3333_3333_3333_3333
+    bits = (bits | bits >> 2) & 0x0f0f_0f0f_0f0f_0f0f
+    bits = (bits | bits >> 4) & 0x00ff_00ff_00ff_00ff
+    bits = (bits | bits >> 8) & 0x0000_ffff_0000_ffff
+    return (bits | bits >> 16) & 0xffff_ffff
+  }
+
   static func place(_ coordinate: Double) -> UInt64 {
-    let origin = 0x1p20
     let steps = (abs(coordinate) + origin).bitPattern - origin.bitPattern
     return coordinate < 0 ? 1 << 63 - steps : 1 << 63 + steps
   }

@@ -9,19 +9,32 @@ package struct Surroundings {
   }
   /// Nil where items tell nothing more.
   private var kind: Kind?
-  /// How far the last search for shapes has reached.
-  package private(set) var radius: Double
+  /// How far the last search for shapes has reached; before the first, a quarter of what that is to.
+  private var radius: Double
   private var growth = 2.0
 
-  /// - Parameter radius: how far an earlier search among the same rows had to reach.
+  /// - Parameter radius: how far the first search for shapes is to reach.
   package init(_ parts: ItemClass, column: TypeID, around query: Value, radius: Double?) throws(SQLError) {
-    self.radius = max((radius ?? 0) / 16, Plane.epsilon)
+    self.radius = max((radius ?? 0) / 4, Plane.epsilon)
     guard !query.isNull else { return }
     if parts == .shapes {
       kind = ShapeItems.bounds(query, .point).map { .shapes($0, column: column) }
     } else if case let items = try Trigrams(query.bytes).distinct.map(\.bytes), !items.isEmpty {
       kind = .trigrams(items, shares: [0.6, 0.3, 0.1])
     }
+  }
+
+  /// How far away at least the row is that has this key in the index that is searched.
+  package func leastDistance(_ key: Bytes, _ search: ShapeSearch) -> Double {
+    guard case .shapes(let point, _) = kind else { return 0 }
+    return ShapeItems.leastDistance(from: point.low, key, at: search.prefix.count)
+  }
+
+  /// Takes back the first search for shapes, which has found too much; false if none is narrower.
+  package mutating func narrow() -> Bool {
+    guard radius > 4 * Plane.epsilon else { return false }
+    radius = max(radius / 64, Plane.epsilon)
+    return true
   }
 
   /// What to look for next, and how far away at least all rows are that it misses; nil if all rows are to be read.

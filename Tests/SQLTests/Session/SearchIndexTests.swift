@@ -120,6 +120,21 @@ import Testing
     #expect(twins.helped == 4)
   }
 
+  /// A search begins as wide as the one before had to be, which in a town is far too wide.
+  @Test(arguments: ["point", "circle"]) func theNearestAreFoundInTownAndCountry(_ type: String) throws {
+    let places =
+      (0..<3000).map { "point(\($0 % 55) * 0.001, \($0 / 55) * 0.0013)" } + (1...40).map { "point(\($0 * 90), 3e6)" }
+    let values = places.enumerated().map { type == "point" ? $1 : "circle(\($1), \($0 % 7) * 0.0002)" }
+    var twins = try Twins(type, index: "USING gist (v)", values, seed: 1)
+    twins.compare(
+      """
+      SELECT i, d FROM generate_series(1, 30) i,
+      LATERAL (SELECT v <-> CASE WHEN i % 3 = 0 THEN point(i * 99, 3e6 + i) ELSE point(i * 0.0017, 0.03) END AS d
+        FROM $ ORDER BY 1 LIMIT 9) n ORDER BY 1, 2
+      """, seed: 1)
+    #expect(twins.helped == 1)
+  }
+
   @Test(arguments: ["USING gist (v inet_ops)", "(v)"], [1, 2] as [UInt64])
   func networksAreFound(_ index: String, _ seed: UInt64) throws {
     var random = SeededRandomness(seed: seed)

@@ -51,13 +51,14 @@ final class IntervalReader {
 
   /// Adds the rows' keys of the cursor's next entries; false at its end.
   private func take(
-    _ cursor: TransactionCursor, within area: ShapeSearch.Area? = nil, into rows: inout [Bytes]
+    _ cursor: TransactionCursor, within area: ShapeSearch.Area?, into rows: inout [Bytes], _ note: (Bytes) -> Void
   ) throws(SQLError) -> Bool {
     try state.services.checkInterrupt()
     let count = try sqlErrors { () throws(TransactionError) in try cursor.nextRows(into: batch, withKeys: true) }
     for place in 0..<count {
       let key = unsafe Bytes(batch.key(place))
       if area?.holds(key) == false { continue }
+      note(key)
       guard index != table else {
         rows.append(keys.copy(key))
         continue
@@ -90,9 +91,13 @@ final class IntervalReader {
   }
 
   /// Adds the rows of the next entries, which may be none; false at the end.
-  func readOn(_ stream: inout Stream, into rows: inout [Bytes]) throws(SQLError) -> Bool {
+  ///
+  /// - Parameter note: is shown the key of each row's entry.
+  func readOn(_ stream: inout Stream, into rows: inout [Bytes], note: (Bytes) -> Void = { _ in }) throws(SQLError)
+    -> Bool
+  {
     while true {
-      if let cursor = reader.current, try take(cursor, within: stream.area, into: &rows) { return true }
+      if let cursor = reader.current, try take(cursor, within: stream.area, into: &rows, note) { return true }
       pause()
       // An area has few intervals: to read them is no more than to look for the next entry.
       let next =
@@ -113,11 +118,11 @@ final class IntervalReader {
   }
 
   /// All rows of a search, in any order, and a row as often as it has an entry; nil if they are more than `most`.
-  func rows(_ stream: Stream, most: Int) throws(SQLError) -> [Bytes]? {
+  func rows(_ stream: Stream, most: Int, note: (Bytes) -> Void = { _ in }) throws(SQLError) -> [Bytes]? {
     var stream = stream
     defer { pause() }
     var rows: [Bytes] = []
-    while try readOn(&stream, into: &rows) { if rows.count > most { return nil } }
+    while try readOn(&stream, into: &rows, note: note) { if rows.count > most { return nil } }
     return rows
   }
 
