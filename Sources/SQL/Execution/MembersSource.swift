@@ -53,6 +53,7 @@ class MembersSource: EvaluatingSource {
 
 /// One member after another.
 final class AppendedMembersSource: MembersSource {
+  private static let mostKeptOpen = 64
   private var position = 0
 
   override func open() throws(SQLError) {
@@ -65,11 +66,23 @@ final class AppendedMembersSource: MembersSource {
     while position < left.count {
       let input = inputs[left[position]]
       if try input.next() { return true }
-      input.close()
+      leaveMember()
       position += 1
       if position < left.count { try inputs[left[position]].open() }
     }
     return false
+  }
+
+  /// A few scans keep their cursors for the next row around. Sorts, hash tables and lists would all take their memory at once.
+  private func leaveMember() {
+    let place = left[position]
+    if inputs.count <= Self.mostKeptOpen, case .scan(let scan) = plan.parts[place].plan.kind, scan.path.listing == nil,
+      scan.path.nearest == nil
+    {
+      finish(inputs[place])
+    } else {
+      inputs[place].close()
+    }
   }
 
   override var isCountable: Bool { inputs.allSatisfy(\.isCountable) }
@@ -78,7 +91,7 @@ final class AppendedMembersSource: MembersSource {
     var count = 0
     while position < left.count {
       count += try inputs[left[position]].countRows()
-      inputs[left[position]].close()
+      leaveMember()
       position += 1
       if position < left.count { try inputs[left[position]].open() }
     }
