@@ -32,7 +32,8 @@ extension Binder {
     if let named { arguments = named.arguments }
     arguments.removeAll(where: \.standsForResult)
     var takesRow = false
-    if JSONRecords.takingRows.contains(name), name != "row_to_json" || arguments.count == 1 {
+    // Under DISTINCT rows stay rows: JSON cannot be compared.
+    if JSONRecords.takingRows.contains(name), !call.distinct, name != "row_to_json" || arguments.count == 1 {
       takesRow = arguments.first?.type.id.isRecord == true
       for index in arguments.indices { arguments[index] = try jsonObject(arguments[index]) ?? arguments[index] }
       if name == "row_to_json", arguments.count == 1 {
