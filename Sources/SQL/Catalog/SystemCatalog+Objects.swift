@@ -138,7 +138,8 @@ extension SystemCatalog {
         return [
           text(setting.name), plain(setting.value), unit.map { text($0) } ?? .null, text("Session"),
           text(setting.description), .null, text(known?.isFixed == true ? "internal" : "user"), text(kind),
-          text(setting.value == initial ? "default" : "session"), bounds.map { text($0.0) } ?? .null,
+          text(setting.value == initial ? "default" : known?.isFixed == true ? "override" : "session"),
+          bounds.map { text($0.0) } ?? .null,
           bounds.map { text($0.1) } ?? .null,
           try choices.map { (c) throws(SQLError) in try array(c.map { text($0) }, .text) } ?? .null,
           plain(initial), plain(initial), .null, .null, flag(false),
