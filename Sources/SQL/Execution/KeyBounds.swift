@@ -19,6 +19,7 @@ final class KeyBounds {
     case one(CompiledExpression)
     case list([CompiledExpression])
     case constants(ConstantPool)
+    case parameters([Int])
     case array(CompiledExpression, element: TypeID)
     case null
   }
@@ -59,7 +60,11 @@ final class KeyBounds {
       case .equal(let expression): equal.append(.one(try CompiledExpression(expression)))
       case .anyOf(let list):
         let constants = list.compactMap(\.constantValue)
-        equal.append(constants.count == list.count ? .constants(ConstantPool(constants)) : .list(try compile(list)))
+        let numbers = list.compactMap { if case .parameter(let number) = $0.node { number } else { nil } }
+        equal.append(
+          constants.count == list.count
+            ? .constants(ConstantPool(constants))
+            : numbers.count == list.count ? .parameters(numbers) : .list(try compile(list)))
       case .anyElement(let array):
         equal.append(.array(try CompiledExpression(array), element: array.type.element ?? .text))
       case .isNull: equal.append(.null)
@@ -264,6 +269,7 @@ final class KeyBounds {
     case .null: found.append(encode(.null, column, behind: prefix))
     case .list(let list): for item in list { add(try item.value(frame, &context)) }
     case .constants(let constants): for index in 0..<constants.count { add(constants[index]) }
+    case .parameters(let all): for number in all { add(try context.parameter(number)) }
     case .array(let expression, _):
       let array = try expression.value(frame, &context)
       if array.isNull { return [] }

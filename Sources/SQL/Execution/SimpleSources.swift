@@ -18,50 +18,6 @@ final class EmptySource: RowSource {
   override func next() throws(SQLError) -> Bool { false }
 }
 
-/// The rows of VALUES.
-final class ValuesSource: EvaluatingSource {
-  /// Row after row; nil for a constant, which is at the same place of `constants`.
-  private let cells: [CompiledExpression?]
-  private let constants: ConstantPool
-  private let count: Int
-  private let slots: [FrameSlot]
-  private var row = 0
-
-  init(_ state: ExecutionState, _ rows: [[TypedExpression]], _ slots: [FrameSlot]) throws(SQLError) {
-    var cells: [CompiledExpression?] = []
-    var constants: [Datum] = []
-    let scratch = Arena(initialBytes: 256)
-    for row in rows {
-      scratch.reset()
-      for cell in row.prefix(slots.count) {
-        let constant = cell.storedConstant(scratch)
-        cells.append(constant == nil ? try CompiledExpression(cell) : nil)
-        constants.append(constant ?? .null)
-      }
-    }
-    self.cells = cells
-    self.constants = ConstantPool(constants)
-    count = rows.count
-    self.slots = slots
-    super.init(state)
-  }
-  override func open() throws(SQLError) {
-    refresh()
-    row = 0
-  }
-  override func next() throws(SQLError) -> Bool {
-    guard row < count else { return false }
-    try tick()
-    arena.reset()
-    for index in slots.indices {
-      let place = row * slots.count + index
-      frame[slots[index]] = unsafe try cells[place]?.value(frame, &context) ?? constants[place]
-    }
-    row += 1
-    return true
-  }
-}
-
 func compile(_ expressions: [TypedExpression]) throws(SQLError) -> [CompiledExpression] {
   var compiled: [CompiledExpression] = []
   compiled.reserveCapacity(expressions.count)

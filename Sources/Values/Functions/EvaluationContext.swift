@@ -79,6 +79,11 @@ package struct TextFormat: Sendable {
   /// $1, $2, …
   @usableFromInline var parameters: UnsafePointer<Value>
   package private(set) var parameterCount: Int
+  /// The value of `$number`, for who has too many to compile an expression for each.
+  package func parameter(_ number: Int) throws(SQLError) -> Value {
+    guard number <= parameterCount else { throw SQLError(.undefinedParameter, "there is no parameter $\(number)") }
+    return unsafe parameters[number - 1]
+  }
   /// Values that the executor provides to `TypedExpression.slot`.
   @usableFromInline var slots: UnsafeMutablePointer<Value>
   package private(set) var slotCount: Int
