@@ -19,6 +19,7 @@ extension Binder {
         mayPass = true
         if word == .first { namesTime = true }
       }
+      if !mayHaveTimes { mayHaveTimes = text.utf8.contains { UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 } }
       return .constant(.text(text), .unknown, at: position)
     case .bits(let text):
       return try resolver.coerce(.constant(.text(text), .unknown, at: position), to: SQLType(.bit), .implicit)

@@ -28,6 +28,7 @@ extension Binder {
       !routine.isStrict || body.isNullWithAny(of: arguments.count)
     else { return nil }
     if inner.mayPass { mayPass = true }
+    if inner.mayHaveTimes { mayHaveTimes = true }
     return (function.inlining(body), inner.routineVolatility)
   }
 

@@ -71,6 +71,8 @@ package final class Binder {
   var mayPass = false
   /// Whether that is likely enough to plan anew even what a program has prepared.
   var namesTime = false
+  /// Whether a constant has a digit, as those have that `TimeZone` or `DateStyle` may give another meaning.
+  var mayHaveTimes = false
   /// The functions whose expressions or queries this is within (Binder+Inlining.swift).
   var inlinedRoutines: Set<ObjectID> = []
   /// Nil where functions in FROM are called whatever they are (Binder+InlinedQueries.swift).

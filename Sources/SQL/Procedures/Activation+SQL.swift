@@ -210,7 +210,7 @@ extension Activation {
       guard parsed.count == 1 else { return (all, arguments) }
       all[0].dynamicKey = key
       if key != nil, types.isEmpty, parsed[0].parameterCount == 0 {
-        all[0].pattern = session.dynamicPlans.pattern(of: parsed[0].statement, text: text)
+        all[0].pattern = session.dynamicPlans.pattern(of: parsed[0], text: text)
       }
       return (all, arguments)
     } catch { throw Activation.placed(error, in: text) }

@@ -164,7 +164,6 @@ extension SQLSession {
     dynamic prepared: PreparedStatement, _ arguments: [Datum], isVolatile: Bool
   ) throws(SQLError) -> (runner: StatementRunner, values: [Datum]) {
     try beginInner(prepared, isVolatile: isVolatile)
-    prepared.shared = nil
     if let shared = try sharedRunner(prepared) { return shared }
     return (try keptRunner(prepared, for: .given(arguments)), arguments)
   }

@@ -2,8 +2,8 @@ internal import Platform
 internal import Syntax
 internal import Values
 
-// What comes again and again under the same text: from drivers that prepare nothing, as the unnamed statement of those that
-// prepare each time anew, and from EXECUTE in functions.
+// What comes again and again under the same text: from drivers that prepare nothing, from those that prepare each time
+// anew, and from EXECUTE in functions.
 //
 // From its second time on such a text keeps its plan, by the rules of a prepared statement, which makes it anew when tables,
 // their sizes or rights have changed. What a setting may have changed, or the time, is no constant of the plan: it is kept only
@@ -15,6 +15,8 @@ struct RepeatedStatements {
     let text: String
     let types: [SQLType]
     var isSimple = false
+    /// Such a statement stands for one name at a time.
+    var hasName = false
     var escapesStrings = false
 
     /// Strings are equal, too, where they compose their characters in other ways.
@@ -52,6 +54,8 @@ struct RepeatedStatements {
     return kept[index].statement
   }
 
+  func hasSeen(_ key: Key) -> Bool { key.text.utf8.count <= Self.longestText && seen.contains(key.hashValue) }
+
   /// Keeps a statement that has run, if its text comes for the second time.
   mutating func note(_ key: Key, _ statement: PreparedStatement) {
     guard key.text.utf8.count <= Self.longestText, statement.runner != nil || statement.shared != nil,
@@ -73,9 +77,11 @@ struct SeenHashes {
   private var hashes: [Int] = []
   private var next = 0
 
+  func contains(_ hash: Int) -> Bool { hashes.contains(hash) }
+
   /// Whether it is among them; otherwise it is from now on.
   mutating func repeats(_ hash: Int) -> Bool {
-    if hashes.contains(hash) { return true }
+    if contains(hash) { return true }
     if hashes.count < Self.most { hashes.append(hash) } else { hashes[next] = hash }
     next = (next + 1) % Self.most
     return false

@@ -36,7 +36,7 @@ extension SQLSession {
         statements.count > 1 ? String(decoding: bytes[parsed.range], as: UTF8.self) : text
       let prepared = PreparedStatement(text: own, statement: parsed.statement, position: 0, parameterTypes: [])
       prepared.isSimple = true
-      if parsed.parameterCount == 0 { prepared.pattern = sharedPlans.pattern(of: parsed.statement, text: own) }
+      if parsed.parameterCount == 0 { prepared.pattern = sharedPlans.pattern(of: parsed, text: own) }
       if index > 0 {
         startClock(follows: true)
         sink.statementBegins()
@@ -182,8 +182,9 @@ extension SQLSession {
     case .query, .insert, .update, .delete, .merge:
       hasRun = true
       return try repeating(&hasShown) { (hasShown) throws(SQLError) in
-        prepared.shared = nil
-        let shared = prepared.pattern == nil || measurement != nil ? nil : try self.sharedRunner(prepared)
+        let shared =
+          prepared.pattern == nil || measurement != nil ? nil : try self.sharedRunner(prepared, parameters)
+        if shared == nil { prepared.shared = nil }
         let runner =
           if let shared { shared.runner } else { try self.runner(prepared, for: .given(parameters), measurement) }
         let memory = ProcessMemory.takenByThread
@@ -223,7 +224,12 @@ extension SQLSession {
   // MARK: Planning
 
   /// The runner of a statement over rows: kept with it while the catalog stays the same, unless it measures.
-  func runner(_ prepared: PreparedStatement, _ measurement: Measurement? = nil) throws(SQLError) -> StatementRunner {
+  ///
+  /// - Parameter isToRun: false while it is only prepared, which a write may be in a read-only transaction.
+  func runner(_ prepared: PreparedStatement, _ measurement: Measurement? = nil, isToRun: Bool = true) throws(SQLError)
+    -> StatementRunner
+  {
+    let locks = isToRun || transaction?.isReadOnly != true
     for _ in 0..<8 {
       let catalog = try catalog()
       keepsFigures = catalog.keepsFigures
@@ -231,7 +237,7 @@ extension SQLSession {
         let runner = prepared.runner, !runner.isBusy,
         isPlannedForPath(prepared), isPlannedForSizes(prepared)
       {
-        guard try lockTables(runner.lockedTables) else { continue }
+        if locks, try !lockTables(runner.lockedTables) { continue }
         guard runner.wasCutOff else { return runner }
         let fresh = try runner.renewed(for: self)
         prepared.runner = fresh
@@ -244,7 +250,7 @@ extension SQLSession {
       }
       let plan = try plan(prepared, binder)
       let locked = plan.lockedTables
-      guard try lockTables(locked) else { continue }
+      if locks, try !lockTables(locked) { continue }
       let runner = try StatementRunner(plan, self, locking: locked, measuring: measurement == nil ? .none : .some)
       runner.origin = PlanOrigin(of: plan, prepared, self)
       if let measurement {
@@ -252,7 +258,7 @@ extension SQLSession {
         measurement.printer = PlanPrinter(plan, binder, costs: true, verbose: false)
         return runner
       }
-      prepared.runner = runner
+      (prepared.runner, prepared.shared) = (runner, nil)
       prepared.catalogSerial = catalog.serial
       prepared.searchPath = searchPath
       prepared.user = user
@@ -311,14 +317,13 @@ extension SQLSession {
     guard let statement = prepared.statement else { preconditionFailure("nothing to plan") }
     prepared.plannedSizes = database.statistics.sizes.generation
     let planned = try SQLSession.plan(statement, binder, planner)
-    (prepared.mayPass, prepared.namesTime) = (binder.mayPass, binder.namesTime)
+    (prepared.mayPass, prepared.namesTime, prepared.mayHaveTimes) = (
+      binder.mayPass, binder.namesTime, binder.mayHaveTimes
+    )
     prepared.fittedParameters = binder.fittedParameters
     prepared.tableMarks = database.statistics.marks(planner.counted)
     let columns = planned.returnsRows ? planned.columns.map(\.description) : nil
-    if prepared.isResultFixed {
-      let isSame = columns?.map(\.name) == prepared.columns?.map(\.name)
-      guard isSame, columns?.map(\.type) == prepared.columns?.map(\.type) else { throw SQLError.resultTypeChanged }
-    }
+    if prepared.isResultFixed, !prepared.hasColumns(columns) { throw SQLError.resultTypeChanged }
     prepared.describe(parameterTypes: planned.parameterTypes, columns: columns)
     return planned
   }

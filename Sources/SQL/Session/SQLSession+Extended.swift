@@ -21,21 +21,21 @@ extension SQLSession {
   /// Parses and plans `text` under `name` (empty: the unnamed statement, which is replaced).
   ///
   /// - Parameter parameterTypes: the types of $1, $2, …; unknown (705) or missing ones are inferred.
-  /// - Parameter fixesResult: the columns must stay as they are now, because the client may not ask for them again: after a
-  ///   change of the tables running it fails with 0A000, as PostgreSQL has it and drivers expect.
+  /// - Parameter isFromParse: it is a client's Parse, whose columns must stay as they are now, because the client may not ask
+  ///   for them again: after a change of the tables running it fails with 0A000, as PostgreSQL has it and drivers expect.
   /// - Throws: what parsing and planning raise; 42601 for more than one statement; 42P05 for a name in use.
   @discardableResult
   package func prepare(
-    _ name: String, _ text: String, parameterTypes: [SQLType] = [], fixesResult: Bool = false
+    _ name: String, _ text: String, parameterTypes: [SQLType] = [], isFromParse: Bool = false
   ) throws(SQLError) -> PreparedStatement {
     startClock()
     return try attended { () throws(SQLError) in
-      try self.plan(name, text, parameterTypes, fixesResult: fixesResult)
+      try self.plan(name, text, parameterTypes, isFromParse: isFromParse)
     }
   }
 
   private func plan(
-    _ name: String, _ text: String, _ parameterTypes: [SQLType], fixesResult: Bool
+    _ name: String, _ text: String, _ parameterTypes: [SQLType], isFromParse: Bool
   ) throws(SQLError) -> PreparedStatement {
     do throws(SQLError) {
       if block == .failed {
@@ -51,8 +51,8 @@ extension SQLSession {
       let statement =
         try text.utf8.starts(with: Self.movedMark.utf8)
         ? makeMoved(text, parameterTypes)
-        : name.isEmpty ? makeUnnamed(text, parameterTypes) : makePrepared(text, parameterTypes)
-      statement.isResultFixed = fixesResult
+        : findOrMake(text, parameterTypes, hasName: !name.isEmpty, isFromParse: isFromParse)
+      (statement.isResultFixed, statement.isHeld) = (isFromParse, !name.isEmpty)
       prepared[name] = statement
       if !name.isEmpty { unrevertedChanges &+= 1 }
       return statement
@@ -106,18 +106,39 @@ extension SQLSession {
     return ("pg_catalog.\(SQLWriter.quoted(entry.name))", types)
   }
 
-  /// The unnamed statement, which many drivers make anew for each time that they run it.
-  private func makeUnnamed(_ text: String, _ types: [SQLType]) throws(SQLError) -> PreparedStatement {
+  /// Many drivers make a statement anew for each time that they run it: the unnamed one, or one whose name they give up again.
+  private func findOrMake(_ text: String, _ types: [SQLType], hasName: Bool, isFromParse: Bool) throws(SQLError)
+    -> PreparedStatement
+  {
     let key = RepeatedStatements.Key(
-      text: text.withoutTags, types: types, isSimple: false, escapesStrings: settings.frequent.escapesStrings)
-    if block != .failed, let known = repeated.find(key, settings: settings.meaning) {
+      text: text.withoutTags, types: types, hasName: hasName, escapesStrings: settings.frequent.escapesStrings)
+    if block != .failed, let known = repeated.find(key, settings: settings.meaning) ?? longStatement(like: key),
+      !known.isHeld
+    {
       (known.text, known.isResultFixed) = (text, false)
-      try inferringTypes(of: known) { () throws(SQLError) in _ = try self.runner(known) }
+      if hasName { known.prepareTime = EvaluationContext.clock() }
+      let columns = known.columns
+      defer { if isFromParse, !known.hasColumns(columns) { known.columnChanges += 1 } }
+      try inferringTypes(of: known) { () throws(SQLError) in try self.describeRows(of: known, mayAddPlan: false) }
       return known
     }
-    let statement = try makePrepared(text, types)
+    let statement = try makePrepared(text, types, sharingAs: isFromParse ? key : nil)
     repeated.note(key, statement)
     return statement
+  }
+
+  /// The unnamed statement, where a text that is too long to be kept comes twice in a row: a load's next batch.
+  private func longStatement(like key: RepeatedStatements.Key) -> PreparedStatement? {
+    guard !key.hasName, key.text.utf8.count > RepeatedStatements.longestText, let last = prepared[""],
+      last.runner != nil,
+      last.plannedSettings == settings.meaning, !last.mayPass, last.givenTypes == key.types,
+      last.escapesStrings == key.escapesStrings, last.text.utf8.elementsEqual(key.text.utf8)
+    else { return nil }
+    return last
+  }
+
+  private func describeRows(of prepared: PreparedStatement, mayAddPlan: Bool) throws(SQLError) {
+    if try !describeByPattern(prepared, mayAdd: mayAddPlan) { _ = try runner(prepared, isToRun: false) }
   }
 
   /// Runs `plan`, which may give the statement's parameters other types.
@@ -135,16 +156,26 @@ extension SQLSession {
     }
   }
 
-  func makePrepared(_ text: String, _ given: [SQLType]) throws(SQLError) -> PreparedStatement {
+  /// - Parameter key: of a client's Parse, which may share the plan of its pattern.
+  func makePrepared(_ text: String, _ given: [SQLType], sharingAs key: RepeatedStatements.Key? = nil) throws(SQLError)
+    -> PreparedStatement
+  {
     // A client may name a domain: its values are those of the type beneath it.
     let types = given.map { TypeID($0.number).isDomain ? SQLType(number: $0.number).base : $0 }
     let parsed = try SQLParser.parseStatement(text, escapes: settings.frequent.escapesStrings)
     let prepared = PreparedStatement(
       text: text, statement: parsed?.statement, position: 0, parameterTypes: types)
-    guard let statement = parsed?.statement else { return prepared }
+    prepared.escapesStrings = settings.frequent.escapesStrings
+    guard let parsed, case let statement = parsed.statement else { return prepared }
+    if let key {
+      (prepared.isFromParse, prepared.hasName) = (true, key.hasName)
+      prepared.pattern = sharedPlans.pattern(ofParse: parsed, text: text, types: types, escapes: key.escapesStrings)
+    }
     try inferringTypes(of: prepared) { () throws(SQLError) in
       switch statement {
-      case .query, .insert, .update, .delete, .merge: _ = try self.runner(prepared)
+      case .query, .insert, .update, .delete, .merge:
+        // A text that comes again is about to keep its own plan.
+        try self.describeRows(of: prepared, mayAddPlan: key.map { !self.repeated.hasSeen($0) } ?? false)
       case .call(let call):
         let binder = try self.binder(for: prepared)
         let bound = try binder.procedure(call.call)
@@ -155,11 +186,27 @@ extension SQLSession {
         prepared.borrowsColumns = true
         fallthrough
       default:
-        let inner = try statement.overRows.map { (inner) throws(SQLError) in try self.plan(prepared.part(inner)) }
-        prepared.describe(parameterTypes: inner?.parameterTypes ?? types, columns: self.utilityColumns(statement))
+        let inner = try statement.overRows.map { (inner) throws(SQLError) in
+          try self.parameterTypes(of: inner, in: prepared)
+        }
+        prepared.describe(parameterTypes: inner ?? types, columns: self.utilityColumns(statement))
       }
     }
     return prepared
+  }
+
+  /// By binding alone: a statement within another is planned when that runs.
+  private func parameterTypes(of inner: Syntax.Statement, in prepared: PreparedStatement) throws(SQLError) -> [SQLType]
+  {
+    let binder = try binder(for: prepared.part(inner))
+    if case .query(let query) = inner {
+      for column in try binder.bind(query, parent: nil).columns { _ = try binder.resolver.settle(column.expression) }
+    } else {
+      _ = try binder.modification(inner, nil)
+    }
+    try SQLSession.settleParameters(binder)
+    try binder.checkRights()
+    return binder.resolver.parameterTypes
   }
 
   /// Runs `body` in the open transaction, or in one of its own that is dropped afterwards.
@@ -212,7 +259,7 @@ extension SQLSession {
   }
 
   package func closeStatement(_ name: String) {
-    prepared[name] = nil
+    prepared.removeValue(forKey: name)?.isHeld = false
     unrevertedChanges &+= 1
   }
 
@@ -341,10 +388,11 @@ extension SQLSession {
         given += 1
       }
     } catch {
-      let told = settled(error)
+      let told = portal.statement.placed(settled(error))
       statementFailed()
       throw told
     }
+    if let plan = portal.statement.shared { judge(plan) }
     portal.cursor?.position = isAtEnd ? rows.count + 1 : portal.position
     guard isAtEnd else { return false }
     portal.isComplete = true
@@ -380,7 +428,7 @@ extension SQLSession {
       do throws(SQLError) {
         if try stream(portal, isPart: isPart) { return }
       } catch {
-        let told = settled(error)
+        let told = portal.statement.placed(settled(error))
         statementFailed()
         throw told
       }
@@ -395,10 +443,11 @@ extension SQLSession {
     guard block != .failed, settings.frequent.idempotencyKey == nil else { return false }
     if block == .none { block = .implicit }
     if transaction == nil { try begin(.init()) } else { try freshSnapshot() }
-    let runner = try runner(portal.statement, for: .given(portal.parameters))
+    let shared = try sharedRunner(portal.statement, portal.parameters)
+    let runner = if let shared { shared.runner } else { try runner(portal.statement, for: .given(portal.parameters)) }
     guard runner.canBeSuspended(in: transaction) else { return false }
     hasRun = true
-    portal.rows = CursorRows(try RowStream(runner, self, portal.parameters), keepingIn: nil)
+    portal.rows = CursorRows(try RowStream(runner, self, shared?.values ?? portal.parameters), keepingIn: nil)
     (portal.rowColumns, portal.tag) = (runner.columns, "SELECT 0")
     return true
   }

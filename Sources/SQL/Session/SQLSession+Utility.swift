@@ -24,15 +24,15 @@ extension SQLSession {
     case .prepare(let prepare): return try self.prepare(prepare)
     case .execute(let execute): return try self.execute(execute, sink)
     case .deallocate(let name):
-      unrevertedChanges &+= 1
       guard let name else {
-        self.prepared = self.prepared.filter { $0.key.isEmpty }
+        for name in self.prepared.keys where !name.isEmpty { closeStatement(name) }
         return "DEALLOCATE ALL"
       }
-      guard self.prepared.removeValue(forKey: name.text) != nil else {
+      guard self.prepared[name.text] != nil else {
         throw SQLError(
           SQLState(rawValue: "26000"), "prepared statement \"\(name.text)\" does not exist")
       }
+      closeStatement(name.text)
       return "DEALLOCATE"
     case .declareCursor(let declare): return try self.declare(declare, prepared, parameters)
     case .fetch(let fetch): return try self.fetch(fetch, sink)
@@ -177,14 +177,14 @@ extension SQLSession {
       stopListening()
       stopFollowing()
       // Plans that nobody has asked for stay: nothing tells of them, and pools say this after each request.
-      prepared = [:]
+      for name in prepared.keys { closeStatement(name) }
       closeCursors()
       currentValues = [:]
       lastSequence = nil
       try resetAll()
       return "DISCARD ALL"
     case .plans:
-      for statement in prepared.values { (statement.runner, statement.call) = (nil, nil) }
+      for statement in prepared.values { (statement.runner, statement.shared, statement.call) = (nil, nil, nil) }
       forgetPlans()
       return "DISCARD PLANS"
     case .sequences:
@@ -283,8 +283,7 @@ extension SQLSession {
     writer.statement(prepare.statement)
     let statement = PreparedStatement(
       text: writer.text, statement: prepare.statement, position: 0, parameterTypes: types)
-    // No runner yet: that would lock its tables, which a read-only transaction may not.
-    _ = try plan(statement)
+    _ = try runner(statement, isToRun: false)
     (statement.isResultFixed, statement.areTypesFixed) = (true, true)
     statement.isFromSQL = true
     prepared[prepare.name.text] = statement

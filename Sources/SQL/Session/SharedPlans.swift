@@ -3,8 +3,8 @@ internal import Syntax
 internal import Transactions
 internal import Values
 
-// Plans for simple queries that differ in their constants alone (StatementPattern.swift): what psql, psycopg2 and pgbench send,
-// and what functions put together for EXECUTE. Planning a statement that finds few rows takes several times as long as running it.
+// Plans for statements that differ in their constants alone (StatementPattern.swift): what drivers send that write values into
+// the text, and what functions put together for EXECUTE. Planning a statement that finds few rows takes several times as long as running it.
 //
 // 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the
 //    settings that it was made under (`Settings.meaning`). Where the usual patterns do not come again, one is learned
@@ -13,6 +13,8 @@ internal import Values
 //    kinds of values (KindPlans.swift). Where that is not certain, it is set aside for a while when it has been slow.
 // 3. Where the pattern cannot be planned, or a string is no value of its type or does not fit its column, the statement is
 //    planned itself, and says so. That one does not fit its cast is found only when a row gets to it.
+// 4. A statement that comes by Parse is described by that plan. It runs by it while its types and columns are still those, and
+//    only a few times: one that lasts is better off with its own.
 
 /// The plans of a session's patterns.
 struct SharedPlans {
@@ -44,15 +46,21 @@ struct SharedPlans {
     }
 
     /// False where it is made anew all the time, as when roles take turns: that costs more than a plan for known values.
-    func noteRun(isNew: Bool) -> Bool {
+    func noteUse(isNew: Bool, isRun: Bool) -> Bool {
       if isNew { (runs, wasted) = (0, runs < Self.enoughRuns ? wasted + 1 : 0) }
-      runs += 1
+      if isRun { runs += 1 }
       return wasted < 3
     }
   }
 
   /// The scan of each partition has its own copy of all parameters, at about a kilobyte each.
   static func mostMembers(parameters: Int) -> Int { (RepeatedStatements.hasPlenty ? 1200 : 100) / (parameters + 8) }
+
+  /// By then a plan of its own has soon paid: it needs no search, and knows its constants. One of a list is dear, and has to
+  /// make room for those of other lengths.
+  fileprivate static func mostRuns(ofParse statement: PreparedStatement) -> Int {
+    statement.pattern?.sources == nil ? 4 : 64
+  }
 
   private var kept: [Plan] = []
   private var seen = SeenHashes()
@@ -65,12 +73,18 @@ struct SharedPlans {
     kept.first { $0.hash == pattern.hash }?.statement
   }
 
-  /// The pattern by which a text without parameters may share a plan.
-  mutating func pattern(of statement: Syntax.Statement, text: String) -> StatementPattern? {
-    guard text.utf8.count <= RepeatedStatements.longestText else { return nil }
-    let usual = StatementPattern(statement, text: text)
+  /// The pattern by which a text may share a plan.
+  ///
+  /// - Parameter types: of its first parameters.
+  mutating func pattern(of parsed: Syntax.ParsedStatement, text: String, types: [SQLType] = []) -> StatementPattern? {
+    guard text.utf8.count <= RepeatedStatements.longestText,
+      max(parsed.parameterCount, types.count) <= TakenConstants.most
+    else { return nil }
+    let statement = parsed.statement
+    let given = types + repeatElement(.unknown, count: max(0, parsed.parameterCount - types.count))
+    let usual = StatementPattern(statement, text: text, given: given)
     if let usual, kept.contains(where: { $0.hash == usual.hash }) { return usual }
-    guard let learned = varying.pattern(of: statement, text: text) else { return usual }
+    guard let learned = varying.pattern(of: statement, text: text, given: given) else { return usual }
     // The usual pattern knows more of its constants: one that comes again is better, unless the other's plan needs none of them.
     guard let usual, !kept.contains(where: { $0.hash == learned.hash && $0.servesAll }), seen.repeats(usual.hash) else {
       return learned
@@ -78,16 +92,31 @@ struct SharedPlans {
     return usual
   }
 
+  /// The same for a client's Parse, whose lists of parameters are filled up.
+  mutating func pattern(ofParse parsed: Syntax.ParsedStatement, text: String, types: [SQLType], escapes: Bool)
+    -> StatementPattern?
+  {
+    guard let filled = FilledText(text, parameterCount: max(parsed.parameterCount, types.count), escapes: escapes),
+      let longer = try? SQLParser.parseStatement(filled.text, escapes: escapes)
+    else { return pattern(of: parsed, text: text, types: types) }
+    var pattern = pattern(
+      of: longer, text: filled.text, types: filled.sources.map { $0 < types.count ? types[$0] : .unknown })
+    pattern?.sources = filled.sources
+    return pattern
+  }
+
   /// The pattern's, unless it comes for the first time or is set aside.
-  mutating func plan(for pattern: StatementPattern, text: String) -> Plan? {
+  ///
+  /// - Parameter last: one that is known to be the pattern's, and may still be kept.
+  mutating func plan(for pattern: StatementPattern, text: String, last: Plan?, mayAdd: Bool) -> Plan? {
     uses += 1
-    if let known = kept.first(where: { $0.hash == pattern.hash && $0.key == pattern.key }) {
+    if let known = kept.first(where: { $0.hash == pattern.hash && ($0 === last || $0.key == pattern.key) }) {
       known.lastUse = uses
       guard known.pause > 0 else { return known }
       known.pause -= 1
       return nil
     }
-    guard seen.repeats(pattern.hash), !ProcessMemory.isTight else { return nil }
+    guard mayAdd, seen.repeats(pattern.hash), !ProcessMemory.isTight else { return nil }
     while kept.count >= RepeatedStatements.mostKept,
       let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse })
     {
@@ -114,18 +143,78 @@ extension SQLSession {
   /// How many statements have run by the plan of their pattern.
   package var sharedPlanRuns: Int { sharedPlans.runs }
 
-  /// The runner of the statement's pattern, and its constants as parameters; nil if it is to be planned itself.
-  func sharedRunner(_ prepared: PreparedStatement) throws(SQLError) -> (runner: StatementRunner, values: [Datum])? {
-    let isDynamic = !prepared.isSimple
+  /// Tells a statement of Parse its types and columns by the plan of its pattern; false if it is to be planned itself.
+  ///
+  /// - Parameter mayAdd: whether a plan may be made for the pattern.
+  func describeByPattern(_ prepared: PreparedStatement, mayAdd: Bool) throws(SQLError) -> Bool {
+    // The texts of all lengths would not find room for plans of their own.
+    let isFilled = prepared.pattern?.sources != nil
+    guard let pattern = prepared.pattern,
+      let (plan, runner, _, _) = try sharedPlan(prepared, .describing(mayAdd: mayAdd || isFilled))
+    else { return false }
+    let types = runner.plan.parameterTypes
+    // Its constants mean what they do now, also where its own plan would be made after `TimeZone` has changed.
+    if prepared.hasName, plan.statement.mayHaveTimes || types[pattern.key.givenCount...].contains(where: \.id.isOfTime)
+    {
+      return false
+    }
+    guard let own = pattern.ownTypes(types) else { return false }
+    prepared.describe(parameterTypes: own, columns: plan.statement.columns)
+    prepared.inference = (plan.statement.catalogSerial, searchPath)
+    (prepared.shared, prepared.plannedSettings) = (plan, settings.meaning)
+    return true
+  }
+
+  /// The runner of the statement's pattern, and the values of all its parameters; nil if it is to be planned itself.
+  func sharedRunner(_ prepared: PreparedStatement, _ given: [Datum] = []) throws(SQLError)
+    -> (runner: StatementRunner, values: [Datum])?
+  {
+    guard let (plan, runner, constants, isNew) = try sharedPlan(prepared, .running) else { return nil }
+    if prepared.isFromParse {
+      guard prepared.pattern?.ownTypes(runner.plan.parameterTypes) == prepared.parameterTypes,
+        prepared.hasColumns(plan.statement.columns)
+      else { return nil }
+      prepared.sharedRuns += 1
+    }
+    // Who has read all of a table meets everybody who writes to it.
+    if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }
+    let values = given.isEmpty ? constants : (prepared.pattern?.givenValues(given) ?? []) + constants
+    var ofKind: StatementRunner?
+    if plan.fitness == .byKinds {
+      // Its second statement may be the same text again, which then keeps a plan of its own.
+      guard !isNew, mayPlanForValues else { return nil }
+      ofKind = try kindRunner(ofPattern: plan.statement, beside: runner, .given(values))
+      guard ofKind != nil else { return nil }
+    }
+    prepared.shared = plan
+    sharedPlans.runs += 1
+    prepared.plannedSettings = settings.meaning
+    if let ofKind { return (ofKind, values) }
+    guard !runner.servesAllValues else { return (runner, values) }
+    return (try self.runner(plan.statement, inPlaceOf: runner, .given(values), nil), values)
+  }
+
+  private enum Use: Equatable { case running, describing(mayAdd: Bool) }
+
+  /// The plan of the statement's pattern, with its runner for any values and the statement's constants as values.
+  private func sharedPlan(_ prepared: PreparedStatement, _ use: Use) throws(SQLError)
+    -> (plan: SharedPlans.Plan, runner: StatementRunner, constants: [Datum], isNew: Bool)?
+  {
+    let isDynamic = !prepared.isSimple && !prepared.isFromParse
+    let (last, mayAdd) = (exchange(&prepared.shared, with: nil), use != .describing(mayAdd: false))
+    if prepared.isFromParse, prepared.runner != nil || prepared.sharedRuns >= SharedPlans.mostRuns(ofParse: prepared) {
+      prepared.pattern = nil
+    }
     guard let pattern = prepared.pattern, prepared.runner == nil,
       let plan = isDynamic
-        ? dynamicPlans.plan(for: pattern, text: prepared.text) : sharedPlans.plan(for: pattern, text: prepared.text)
+        ? dynamicPlans.plan(for: pattern, text: prepared.text, last: last, mayAdd: mayAdd)
+        : sharedPlans.plan(for: pattern, text: prepared.text, last: last, mayAdd: mayAdd)
     else { return nil }
     if plan.statement.plannedSettings != settings.meaning { plan.statement.runner = nil }
-    plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.constants.count)
+    plan.statement.mostMembers = SharedPlans.mostMembers(parameters: pattern.key.types.count)
     let known = plan.statement.runner
     let runner: StatementRunner
-    do throws(SQLError) { runner = try self.runner(plan.statement) } catch {
+    do throws(SQLError) { runner = try self.runner(plan.statement, isToRun: use == .running) } catch {
       // Waiting for a table is the same for both.
       guard ["42", "22", "0A", "3F"].contains(error.state.rawValue.prefix(2)) else { throw error }
       plan.setAside()
@@ -133,7 +222,9 @@ extension SQLSession {
     }
     if runner !== known {
       guard !plan.statement.mayPass,
-        zip(pattern.key.types, runner.plan.parameterTypes).allSatisfy({ $0 != .unknown || $1.id.readsAsConstantsDo }),
+        zip(pattern.key.types, runner.plan.parameterTypes).dropFirst(pattern.key.givenCount).allSatisfy({
+          $0 != .unknown || $1.id.readsAsConstantsDo
+        }),
         let fitness = pattern.constants.isEmpty
           ? .certain
           : runner.plan.fitness(
@@ -147,35 +238,23 @@ extension SQLSession {
       }
       plan.fitness = fitness
     }
-    guard plan.noteRun(isNew: runner !== known) else {
+    guard plan.noteUse(isNew: runner !== known, isRun: use == .running) else {
       plan.setAside()
       // A migration's definitions soon come to an end.
       if localCatalog != nil { plan.pause /= 20 }
       return nil
     }
-    // Who has read all of a table meets everybody who writes to it.
-    if plan.fitness == .withWholeTables, transaction?.isolation == .serializable { return nil }
-    guard let values = values(pattern.constants, as: runner.plan.parameterTypes, plan.statement) else { return nil }
-    var ofKind: StatementRunner?
-    if plan.fitness == .byKinds {
-      // Its second statement may be the same text again, which then keeps a plan of its own.
-      guard runner === known, mayPlanForValues else { return nil }
-      ofKind = try kindRunner(ofPattern: plan.statement, beside: runner, .given(values))
-      guard ofKind != nil else { return nil }
+    return values(of: pattern, as: runner.plan.parameterTypes, plan.statement).map {
+      (plan, runner, $0, runner !== known)
     }
-    prepared.shared = plan
-    sharedPlans.runs += 1
-    prepared.plannedSettings = settings.meaning
-    if let ofKind { return (ofKind, values) }
-    guard !runner.servesAllValues else { return (runner, values) }
-    return (try self.runner(plan.statement, inPlaceOf: runner, .given(values), nil), values)
   }
 
-  private func values(_ constants: [StatementPattern.Constant], as types: [SQLType], _ planned: PreparedStatement)
+  private func values(of pattern: StatementPattern, as types: [SQLType], _ planned: PreparedStatement)
     -> [Datum]?
   {
     var arena: Arena?
-    let values: [Datum]? = try? zip(constants, types).map { (constant, type) throws(SQLError) in
+    let given = pattern.key.givenCount
+    let values: [Datum]? = try? zip(pattern.constants, types[given...]).map { (constant, type) throws(SQLError) in
       switch constant {
       case .integer(let value): return .int(value)
       case .text(let text):
@@ -185,8 +264,9 @@ extension SQLSession {
       }
     }
     guard let values, let arena else { return values }
-    for (number, type) in planned.fittedParameters {
-      guard (try? TypeModifier.apply(values[number - 1].value(in: arena), type, explicit: false, arena)) != nil else {
+    for (number, type) in planned.fittedParameters where number > given {
+      guard (try? TypeModifier.apply(values[number - given - 1].value(in: arena), type, explicit: false, arena)) != nil
+      else {
         return nil
       }
     }
@@ -201,6 +281,11 @@ extension SQLSession {
 }
 
 extension TypeID {
+  /// Whether settings say how its texts are read.
+  fileprivate var isOfTime: Bool {
+    [.date, .time, .timetz, .timestamp, .timestamptz, .interval].contains(element ?? self)
+  }
+
   /// Whether a text is the same value as a parameter as it is as a constant: not where a column's fields say how it is read, as
   /// with intervals, or where it names what the catalog has.
   fileprivate var readsAsConstantsDo: Bool {

@@ -5,8 +5,8 @@ internal import Values
 //
 //   UPDATE t SET n = n + 5 WHERE id = 7 LIMIT 1    ─▶    UPDATE t SET n = n + $1 WHERE id = $2 LIMIT 1,  int4 5, int4 7
 //
-// A number has the type that its digits give it; a string gets its type as a parameter does. Which constants are taken out says
-// TakenConstants.swift.
+// A number has the type that its digits give it; a string gets its type as a parameter does. Parameters that the statement has
+// by itself keep their numbers. Which constants are taken out says TakenConstants.swift.
 
 /// The pattern of a statement, and its own constants.
 struct StatementPattern {
@@ -14,6 +14,8 @@ struct StatementPattern {
   struct Key: Hashable {
     var statement: Syntax.Statement
     var types: [SQLType]
+    /// How many of the parameters are the statements' own.
+    var givenCount: Int
   }
   enum Constant: Hashable {
     case integer(Int64)
@@ -26,14 +28,20 @@ struct StatementPattern {
   let constants: [Constant]
   /// Whether it lacks the constants that were seen to vary (VaryingConstants.swift), rather than the usual ones.
   let isLearned: Bool
+  /// Where it is that of the statement's filled text: `FilledText.sources`.
+  var sources: [Int]?
 
   /// Nil if it has very many constants to take out, or none of the usual ones.
-  init?(_ statement: Syntax.Statement, text: String, taking reach: TakenConstants.Reach = .usual) {
-    var taken = TakenConstants(reach)
+  ///
+  /// - Parameter given: a type for each of its own parameters, which may be unknown.
+  init?(
+    _ statement: Syntax.Statement, text: String, given: [SQLType] = [], taking reach: TakenConstants.Reach = .usual
+  ) {
+    var taken = TakenConstants(reach, behind: given)
     guard let pattern = taken.statement(statement), taken.isWide || !taken.constants.isEmpty,
       taken.constants.count <= TakenConstants.most, Self.isASCII(text, but: taken.texts)
     else { return nil }
-    key = Key(statement: pattern, types: taken.types)
+    key = Key(statement: pattern, types: taken.types, givenCount: given.count)
     hash = key.hashValue
     constants = taken.constants
     isLearned = taken.isWide
@@ -56,16 +64,30 @@ struct StatementPattern {
     return left == .zero
   }
 
+  /// The types of the statement's own parameters, by those of the pattern's; nil where they disagree about one.
+  func ownTypes(_ all: [SQLType]) -> [SQLType]? {
+    guard let sources else { return Array(all[..<key.givenCount]) }
+    var own = [SQLType](repeating: .unknown, count: (sources.max() ?? -1) + 1)
+    for (source, type) in zip(sources, all) {
+      guard own[source] == .unknown || own[source] == type else { return nil }
+      own[source] = type
+    }
+    return own
+  }
+
+  /// The values of the pattern's first parameters, by those of the statement's own.
+  func givenValues(_ own: [Datum]) -> [Datum] { sources?.map { own[$0] } ?? own }
+
   /// The place in this statement of an error in another one of the pattern; nil if that is not known.
   func position(of error: SQLError, in other: Syntax.Statement) -> Int? {
-    guard let position = error.position,
+    guard sources == nil, let position = error.position,
       let (_, own) = zip(Self.expressions(other), Self.expressions(key.statement)).first(where: {
         $0.0.position == position
       })
     else { return nil }
     // A string with its cast is one constant, which stands where the string does, unless a domain has to check it.
     guard case .cast(let operand, _, _) = own.kind, case .parameter(let number) = operand.kind,
-      key.types[number - 1] == .unknown, error.state != .checkViolation
+      number > key.givenCount, key.types[number - 1] == .unknown, error.state != .checkViolation
     else { return own.position }
     return operand.position
   }

@@ -279,7 +279,17 @@ package final class PreparedStatement {
   var isFromSQL = false
   /// Sent as a simple query: no values come with it.
   var isSimple = false
-  /// Of a simple query or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
+  /// Made by a client's Parse; whether under a name, and whether that name still stands for it.
+  var isFromParse = false
+  var hasName = false
+  var isHeld = false
+  /// Whether a backslash began an escape when it was parsed.
+  var escapesStrings = false
+  /// How often a Parse of the same text has given it other columns.
+  var columnChanges = 0
+  /// How often one of Parse has run by the plan of its pattern.
+  var sharedRuns = 0
+  /// Of a client's statement or EXECUTE: what it has in common with others, and their plan if it last ran by that (SharedPlans.swift).
   var pattern: StatementPattern?
   var shared: SharedPlans.Plan?
   /// Of CALL: its procedure and arguments.
@@ -299,6 +309,7 @@ package final class PreparedStatement {
   /// Whether its plan has a constant that may be another one tomorrow.
   var mayPass = false
   var namesTime = false
+  var mayHaveTimes = false
   /// `Settings.meaning` when it was planned.
   var plannedSettings = UInt64.max
   /// What tables were like then: their marks, and the count of changes for which those were last found to be the same.
@@ -308,7 +319,7 @@ package final class PreparedStatement {
   var settingsGeneration: UInt64 = .max
   /// `SlowStatements.awaitings` when it was last found not to be one that is to be measured.
   var unawaitedAt: UInt64 = 0
-  let prepareTime: Int64
+  var prepareTime: Int64
   /// By which its runs are counted together.
   private(set) lazy var shape = StatementShape(text)
   /// Whether BEGIN was written START TRANSACTION.
@@ -331,6 +342,11 @@ package final class PreparedStatement {
     return part
   }
 
+  func hasColumns(_ others: [ColumnDescription]?) -> Bool {
+    guard let columns, let others else { return columns == nil && others == nil }
+    return columns.elementsEqual(others) { $0.name == $1.name && $0.type == $1.type }
+  }
+
   func describe(parameterTypes: [SQLType], columns: [ColumnDescription]?) {
     self.parameterTypes = parameterTypes
     self.columns = columns
@@ -343,6 +359,7 @@ package final class Portal {
   package let statement: PreparedStatement
   let parameters: [Datum]
   let parameterTypes: [SQLType]
+  private let columnChanges: Int
   var rows: CursorRows?
   /// Those of `rows`: its statement may get others.
   var rowColumns: [ColumnDescription]?
@@ -362,13 +379,13 @@ package final class Portal {
   init(_ statement: PreparedStatement, _ parameters: [Datum]) {
     self.statement = statement
     self.parameters = parameters
-    parameterTypes = statement.parameterTypes
+    (parameterTypes, columnChanges) = (statement.parameterTypes, statement.columnChanges)
   }
 
   init(_ cursor: Cursor) {
     statement = PreparedStatement(text: cursor.text, statement: cursor.statement, position: 0, parameterTypes: [])
     statement.describe(parameterTypes: [], columns: cursor.columns)
-    (parameters, parameterTypes) = ([], [])
+    (parameters, parameterTypes, columnChanges) = ([], [], 0)
     rows = cursor.rows
     tag = "SELECT 0"
     self.cursor = cursor
@@ -377,8 +394,9 @@ package final class Portal {
   /// What the portal's rows look like.
   package var columns: [ColumnDescription]? { rowColumns ?? statement.columns }
 
-  /// Before it begins: the unnamed statement may have been parsed again.
+  /// Before it begins: its statement's text may have been parsed again.
   func checkTypes() throws(SQLError) {
+    guard columnChanges == statement.columnChanges else { throw SQLError.resultTypeChanged }
     guard parameterTypes != statement.parameterTypes else { return }
     throw SQLError(.featureNotSupported, "the types of the portal's parameters have changed", hint: "Bind it again.")
   }

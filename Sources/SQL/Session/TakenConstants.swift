@@ -26,13 +26,20 @@ struct TakenConstants {
   private var marks: [Bool]?
   private var met = 0
   private(set) var constants: [StatementPattern.Constant] = []
-  private(set) var types: [SQLType] = []
+  /// Of all parameters: the statement's own come first.
+  private(set) var types: [SQLType]
   /// The strings among them, each as often as it is written.
   private(set) var texts: [String] = []
 
-  init(_ reach: Reach) {
+  init(_ reach: Reach, behind given: [SQLType]) {
+    types = given
     if case .usual = reach { isWide = false } else { isWide = true }
     if case .only(let marked) = reach { marks = marked }
+  }
+
+  /// The next power of two, unless the list is long.
+  static func filledLength(_ length: Int) -> Int {
+    length < 2 || length >= longestFilled ? length : 1 << (Int.bitWidth - (length - 1).leadingZeroBitCount)
   }
 
   /// Nil for what has no pattern.
@@ -178,12 +185,12 @@ struct TakenConstants {
     return changed
   }
 
-  /// A list of which any may be equal, with its last constant repeated up to a power of two.
+  /// A list of which any may be equal, with its last constant repeated.
   private mutating func alternatives(_ list: [Syntax.Expression]) -> [Syntax.Expression] {
     var items = list.map { value($0) }
     guard let last = list.last, last.isLiteral else { return items }
     let written = texts.count
-    while items.count.nonzeroBitCount > 1, items.count < Self.longestFilled { items.append(value(last)) }
+    for _ in list.count..<Self.filledLength(list.count) { items.append(value(last)) }
     texts.removeLast(texts.count - written)
     return items
   }
@@ -246,7 +253,7 @@ struct TakenConstants {
     constants.append(constant)
     types.append(type)
     if case .string(let text) = literal.kind { texts.append(text) }
-    return Syntax.Expression(.parameter(constants.count), literal.position)
+    return Syntax.Expression(.parameter(types.count), literal.position)
   }
 }
 

@@ -1,4 +1,5 @@
 internal import Syntax
+internal import Values
 
 // Which constants of a statement differ from one time to the next, as a session has seen it.
 //
@@ -27,8 +28,8 @@ struct VaryingConstants {
   private var uses: UInt64 = 0
 
   /// Takes note of the statement. Its pattern, once its outline has come often enough.
-  mutating func pattern(of statement: Syntax.Statement, text: String) -> StatementPattern? {
-    guard let bare = StatementPattern(statement, text: text, taking: .all) else { return nil }
+  mutating func pattern(of statement: Syntax.Statement, text: String, given: [SQLType]) -> StatementPattern? {
+    guard let bare = StatementPattern(statement, text: text, given: given, taking: .all) else { return nil }
     let hashes = bare.constants.map(\.hashValue)
     let place = outlines.firstIndex { $0.hash == bare.hash && $0.first.count == hashes.count } ?? add(bare.hash, hashes)
     uses += 1
@@ -39,7 +40,7 @@ struct VaryingConstants {
     }
     guard outlines[place].count >= Self.leastCount else { return nil }
     let marks = outlines[place].varies
-    return marks.contains(false) ? StatementPattern(statement, text: text, taking: .only(marks)) : bare
+    return marks.contains(false) ? StatementPattern(statement, text: text, given: given, taking: .only(marks)) : bare
   }
 
   private mutating func add(_ hash: Int, _ constants: [Int]) -> Int {

@@ -30,7 +30,7 @@ extension Connection {
           try self.services.options.refusal?.check(message.query)
           try self.session.prepare(
             message.name, message.query, parameterTypes: message.parameterTypes.map(Self.parameterType),
-            fixesResult: true)
+            isFromParse: true)
         }
       case .describe(let target): attempt { () throws(SQLError) in try self.describe(target) }
       case .close(let target):

@@ -5,12 +5,12 @@ import Testing
 
 /// Statements that differ in their constants share a plan, and answer as if each had its own.
 @Suite struct SharedPlanTests {
-  private static let columns = [
+  static let columns = [
     "int2", "int4", "int8", "float4", "numeric(5, 2)", "text", "varchar(3)", "char(3)", "bool", "date", "timestamp(0)",
     "timestamptz", "uuid", "jsonb", "bytea", "interval day", "positive", "mood", "int[]", "mood[]", "inet",
     "varchar(1)[]",
   ]
-  private static let constants = [
+  static let constants = [
     ["0", "1", "-1", "7", "40000", "2147483647", "-2147483648"], ["2147483648", "-9223372036854775808"],
     ["1.005", "-0.0", "1e3", "99999999999999999999"],
     [
@@ -22,7 +22,7 @@ import Testing
     ["'{1}'", "'{1,NULL}'", "'{glad}'", "'{}'", "'{{1},{1}}'"], ["'1'", "'glad'"], ["'10.0.0.1'", "'10.0.0.0/8'"],
     ["interval '1'", "interval '25 hours'", "interval '-1 day'"], ["interval '1' day", "interval '2' day"],
   ]
-  private static let statements = [
+  static let statements = [
     "INSERT INTO t VALUES (#, ?) RETURNING *", "INSERT INTO t (id, v) VALUES (#, ?), (#, ?)",
     "INSERT INTO t VALUES (#, ?) ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *",
     "UPDATE t SET v = ? WHERE id = 1 RETURNING *", "UPDATE t SET v = v + ? WHERE id = 1 RETURNING *",
@@ -45,7 +45,7 @@ import Testing
     "SELECT v > ? AS is FROM t WHERE id = # GROUP BY ROLLUP (v > ?), v ORDER BY 1",
   ]
   /// Those whose constants are taken out only when they are seen to vary.
-  private static let learned = [
+  static let learned = [
     "SELECT ?", "SELECT ?, ? AS x, v FROM t WHERE id = # ORDER BY 1", "SELECT pg_typeof(?)", "SELECT - ?, -(?)",
     "SELECT concat(?, 'a'), format('%s %L', ?, ?), json_build_object('a', ?), jsonb_build_array(?)",
     "SELECT coalesce(#, '#0'::numeric(2))", "SELECT ?, #, nowhere.f()", "SELECT to_json(?)", "SELECT date(?)",
@@ -77,16 +77,21 @@ import Testing
     "DELETE FROM t USING (SELECT # + 3 AS id) n WHERE t.id = n.id RETURNING *",
     "SELECT count(*) FROM t; SELECT ? / (# - 3); SELECT sum(1 / (id - 7)) FROM t /* # */",
   ]
-  private static let changes = [
+  static let changes = [
     "SET timezone = 'Asia/Tokyo'", "SET datestyle = 'ISO, DMY'", "RESET ALL", "ALTER TABLE t ALTER v TYPE text",
     "CREATE INDEX ON t (v)", "ANALYZE t",
   ]
 
-  /// A session that sets no plan aside for its time.
-  private func patient() throws -> SQLSession {
-    let session = try TestSQL().session()
-    session.sharingPatience = .max
-    return session
+  static func setup(_ column: Int) -> String {
+    """
+    CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('glad', '1');
+    CREATE TABLE t (id int PRIMARY KEY, v \(columns[column])); INSERT INTO t (id) VALUES (1), (2);
+    CREATE FUNCTION twice(a text, b int = 2) RETURNS text LANGUAGE sql AS 'SELECT repeat(a, b)';
+    CREATE FUNCTION twice(a numeric, b int = 2) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN a * b; END';
+    CREATE FUNCTION same(anycompatible) RETURNS anycompatible LANGUAGE sql AS 'SELECT $1';
+    CREATE FUNCTION listed(VARIADIC positive[]) RETURNS text LANGUAGE sql AS 'SELECT $1::text';
+    CREATE FUNCTION rows_of(a bigint) RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM t WHERE id = a'
+    """
   }
 
   /// With the place of an error.
@@ -103,17 +108,8 @@ import Testing
   func answersAreThoseOfPlansOfTheirOwn(_ column: Int, _ areLearned: Bool) throws {
     var random = SeededRandomness(seed: UInt64(column))
     func one<T>(_ choices: [T]) -> T { choices[random.below(choices.count)] }
-    let (sharing, forgetting) = (try patient(), try patient())
-    let setup = """
-      CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('glad', '1');
-      CREATE TABLE t (id int PRIMARY KEY, v \(Self.columns[column])); INSERT INTO t (id) VALUES (1), (2);
-      CREATE FUNCTION twice(a text, b int = 2) RETURNS text LANGUAGE sql AS 'SELECT repeat(a, b)';
-      CREATE FUNCTION twice(a numeric, b int = 2) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN a * b; END';
-      CREATE FUNCTION same(anycompatible) RETURNS anycompatible LANGUAGE sql AS 'SELECT $1';
-      CREATE FUNCTION listed(VARIADIC positive[]) RETURNS text LANGUAGE sql AS 'SELECT $1::text';
-      CREATE FUNCTION rows_of(a bigint) RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM t WHERE id = a'
-      """
-    for session in [sharing, forgetting] { #expect(session.lines(setup).last == "CREATE FUNCTION") }
+    let (sharing, forgetting) = (try TestSQL().patientSession(), try TestSQL().patientSession())
+    for session in [sharing, forgetting] { #expect(session.lines(Self.setup(column)).last == "CREATE FUNCTION") }
     var runs = 0
     for _ in 0..<100 {
       let statement = one(areLearned ? Self.learned : Self.statements)
@@ -150,7 +146,7 @@ import Testing
     "SELECT count(*) FROM t /* request # */",
   ])
   func whatIsSeenToVaryIsTakenOut(_ text: String) throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, at timestamptz, doc jsonb, v tsvector); CREATE SEQUENCE s")
     for number in 0..<12 {
       #expect(session.lines(text.replacing("#", with: "\(number)")).last?.hasPrefix("ERROR") == false)
@@ -160,7 +156,7 @@ import Testing
 
   @Test(arguments: [("SELECT abs(#)", 1), ("SELECT id FROM t WHERE id = #", 19), ("SELECT id FROM t /* # */", 12)])
   func aSlowRunTellsAgainstLearnedParameters(_ text: String, _ runs: Int) throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     session.sharingPatience = .min
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY)")
     for number in 0..<20 { _ = session.lines(text.replacing("#", with: "\(number)")) }
@@ -168,13 +164,13 @@ import Testing
   }
 
   @Test func aFewStatementsOfOneOutlineKeepPlansOfTheirOwn() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     for round in 0..<30 { #expect(session.lines("SELECT abs(\(round % 3))") == ["abs", "\(round % 3)"]) }
     #expect(session.sharedPlanRuns == 0)
   }
 
   @Test func aConstantThatBeginsToVaryIsNotTakenForTheOldOne() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     for round in 0..<24 {
       #expect(session.lines("SELECT \(round) + \(round / 12) AS n") == ["n", "\(round + round / 12)"])
     }
@@ -183,7 +179,7 @@ import Testing
 
   /// A pool says it after each request.
   @Test func discardAllLeavesNothingOfASessionInThePlansThatStay() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE SCHEMA a; CREATE TABLE a.t (id int PRIMARY KEY); CREATE TABLE t (LIKE a.t INCLUDING ALL);
@@ -200,14 +196,14 @@ import Testing
       _ = session.lines("DISCARD ALL")
       #expect(counts() == usual)
     }
-    let pooled = try patient()
+    let pooled = try TestSQL().patientSession()
     _ = pooled.lines("CREATE TABLE t (id int PRIMARY KEY)")
     for id in 0..<5 { _ = [pooled.lines("SELECT FROM t WHERE id = \(id)"), pooled.lines("DISCARD ALL")] }
     #expect(pooled.sharedPlanRuns == 4)
   }
 
   @Test func rightsAndPoliciesAreThoseOfNow() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3); CREATE ROLE reader;
@@ -223,7 +219,7 @@ import Testing
   }
 
   @Test func aTransactionSharesPlansOverItsOwnDefinitions() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     for (type, sum) in [("int", "12"), ("numeric", "10.8")] {
       _ = session.lines("BEGIN; CREATE TABLE t (v \(type))")
       for value in [1.6, 3.6, 5.6] { _ = session.lines("INSERT INTO t VALUES (\(value))") }
@@ -234,7 +230,7 @@ import Testing
   }
 
   @Test func whatTransactionsSetForThemselvesIsSeen() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.t (id int PRIMARY KEY, v text); CREATE TABLE b.t (LIKE a.t INCLUDING ALL);
@@ -258,7 +254,7 @@ import Testing
   }
 
   @Test func whatLooksAlikeOrPassesIsNotKept() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY, v text, at timestamptz);
@@ -280,7 +276,7 @@ import Testing
 
   /// A rare value of a partial index, say, must not get the plan of any value.
   @Test func plansThatReadWholeTablesAreNotShared() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, state int); CREATE INDEX ON t (id) WHERE state = 1")
     for state in 0..<5 { _ = session.lines("SELECT id FROM t WHERE state = \(state)") }
     #expect(session.sharedPlanRuns == 0)
@@ -291,7 +287,7 @@ import Testing
     ("name LIKE 'n1#%'", "name LIKE '%1#'"), ("state = 1 AND id > #", "state = 2 AND id > #"),
   ])
   func valuesOfOneKindShareAPlan(_ some: String, _ others: String) throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY, name text, state int); CREATE INDEX ON t (name);
@@ -309,7 +305,7 @@ import Testing
   }
 
   @Test func listsOfSimilarLengthsShareAPlan() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 9)")
     for length in 1...8 {
       let list = (1...length).map { "\($0 * 2)" }.joined(separator: ", ")
@@ -320,7 +316,7 @@ import Testing
   }
 
   @Test func serializableTransactionsReadNoMoreByASharedPlan() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE kind (id int); INSERT INTO kind VALUES (1), (2);
@@ -336,7 +332,7 @@ import Testing
 
   /// Their product would be a hundred million keys.
   @Test func severalListsAreNotMultiplied() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       "CREATE TABLE t (a int, b int, c int, d int, PRIMARY KEY (a, b, c, d)); INSERT INTO t VALUES (5, 5, 5, 5)")
     for form in ["# IN (?)", "# = ANY (ARRAY[?])"] {
@@ -350,7 +346,7 @@ import Testing
 
   @Test(arguments: ["doc ->> 'name' = 'n#'", "doc -> 'in' -> 0 = '#'", "doc ->> 'name' IN ('n#', 'm#')"])
   func membersCountAsColumns(_ condition: String) throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE t AS SELECT i AS id, jsonb_build_object('name', 'n' || i, 'in', ARRAY[i]) doc FROM generate_series(1, 500) i;
@@ -363,7 +359,7 @@ import Testing
   }
 
   @Test func partitionsAreChosenByEachStatementsConstants() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE t (id int PRIMARY KEY, n int) PARTITION BY RANGE (id); CREATE TABLE rest PARTITION OF t DEFAULT;
@@ -378,7 +374,7 @@ import Testing
   }
 
   @Test func longListsForManyPartitionsAreNotShared() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id)")
     for id in 0..<20 { _ = session.lines("CREATE TABLE t\(id) PARTITION OF t FOR VALUES IN (\(id))") }
     _ = session.lines("INSERT INTO t SELECT generate_series(0, 19)")
@@ -392,7 +388,7 @@ import Testing
   }
 
   @Test func aPlanThatIsMadeAnewAllTheTimeIsSetAside() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY)")
     for id in 0..<20 {
       _ = session.lines("SET timezone = \(id % 2)")
@@ -411,7 +407,7 @@ import Testing
     ("c.even = # AND EXISTS (SELECT FROM c d WHERE d.even = c.id AND d.skewed > #)", false),
   ])
   func joinsAreSharedWhereNoValueStandsOut(_ condition: String, _ isShared: Bool) throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines(
       """
       CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p SELECT generate_series(0, 2999);
@@ -427,11 +423,20 @@ import Testing
   }
 
   @Test func whatAnIndexMayServeOnlyForSomeValuesIsNotShared() throws {
-    let session = try patient()
+    let session = try TestSQL().patientSession()
     _ = session.lines("CREATE TABLE t (id int PRIMARY KEY, name text, state int); CREATE INDEX ON t (name)")
     for id in 0..<3 { _ = session.lines("SELECT id FROM t WHERE id > \(id) AND name LIKE 'a\(id)%'") }
     _ = session.lines("CREATE INDEX ON t (id) WHERE state = 1")
     for id in 0..<3 { _ = session.lines("SELECT id FROM t WHERE id > \(id) AND state = \(id)") }
     #expect(session.sharedPlanRuns == 0)
+  }
+}
+
+extension TestSQL {
+  /// A session that sets no plan aside for its time.
+  func patientSession() -> SQLSession {
+    let session = session()
+    session.sharingPatience = .max
+    return session
   }
 }
