@@ -1,7 +1,8 @@
-"""Tables for statements/tenants.sql, repeats.sql and texts.sql: 200,000 posts of 20,000 authors in 1,000 teams, under row-level security."""
+"""Tables for statements/tenants.sql, repeats.sql, texts.sql and drivers.sql: 200,000 posts of 20,000 authors in 1,000 teams,
+under row-level security."""
 
 SCHEMA = """
-DROP TABLE IF EXISTS author, post, reading, draft CASCADE;
+DROP TABLE IF EXISTS author, post, reading, draft, batch CASCADE;
 DROP TYPE IF EXISTS stage;
 DROP ROLE IF EXISTS bench_tenant;
 CREATE ROLE bench_tenant;
@@ -9,6 +10,7 @@ CREATE TABLE author (id int PRIMARY KEY, team int, name text, profile jsonb);
 CREATE TABLE post (id int PRIMARY KEY, author int, team int, editor int, made timestamp, pinned bool, title text);
 CREATE TYPE stage AS ENUM ('begun', 'done');
 CREATE TABLE draft (id int PRIMARY KEY, body jsonb, seen int NOT NULL DEFAULT 0, stage stage, tags text[]);
+CREATE TABLE batch (id serial PRIMARY KEY, owner int, name varchar(100), day date);
 CREATE TABLE reading (team int, seconds int) PARTITION BY HASH (team);
 """ + "".join(f"CREATE TABLE reading_{n} PARTITION OF reading FOR VALUES WITH (MODULUS 32, REMAINDER {n});\n" for n in range(32)) + """
 INSERT INTO author SELECT i, i % 1000, md5(i::text), jsonb_build_object('handle', 'h' || i) FROM generate_series(0, 19999) i;
