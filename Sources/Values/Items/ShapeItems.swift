@@ -50,15 +50,19 @@ enum ShapeItems {
     let (high, low) = (
       key.load(offset + 1, as: UInt64.self).byteSwapped, key.load(offset + 9, as: UInt64.self).byteSwapped
     )
+    // The operators' errors grow with the shape's coordinates, too.
+    var size = max(abs(point.x), abs(point.y))
     func gap(_ from: Double, _ shift: UInt64) -> Double {
       let first = gathered(high >> shift) << 32 | gathered(low >> shift)
       // A place is rounded, by less than a step.
       let last = first + min(1 << UInt64(level), .max - first)
-      return max(0, coordinate(first - min(1, first)) - from, from - coordinate(last))
+      let (least, greatest) = (coordinate(first - min(1, first)), coordinate(last))
+      size = max(size, -least, greatest)
+      return max(0, least - from, from - greatest)
     }
     let (x, y) = (gap(point.x, 1), gap(point.y, 0))
     let distance = max(x, y) < 1e150 ? (x * x + y * y).squareRoot() : max(x, y)
-    return distance.isFinite ? distance - allowance(max(abs(point.x), abs(point.y)) + distance) : 0
+    return distance.isFinite ? distance - allowance(size + distance) : 0
   }
 
   /// The operators round, and take for equal what is nearly so.
