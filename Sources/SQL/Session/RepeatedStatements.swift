@@ -38,6 +38,7 @@ struct RepeatedStatements {
   private var kept: [Kept] = []
   private var seen = SeenHashes()
   private var uses: UInt64 = 0
+  private var refusals = 0
 
   /// The statement of this text, if it was kept under these settings.
   mutating func find(_ key: Key, settings: UInt64) -> PreparedStatement? {
@@ -63,6 +64,12 @@ struct RepeatedStatements {
     else { return }
     let hash = key.hashValue
     guard seen.repeats(hash), !statement.mayPass, !kept.contains(where: { $0.hash == hash }) else { return }
+    // Where more texts take turns than there is room for, each would be gone before it came again, and to free plans that have
+    // gone cold takes longer than to keep none.
+    if kept.count == Self.mostKept {
+      refusals = (refusals + 1) % 8
+      if refusals > 0 { return }
+    }
     while kept.count >= Self.mostKept, let oldest = kept.indices.min(by: { kept[$0].lastUse < kept[$1].lastUse }) {
       kept.remove(at: oldest)
     }

@@ -96,6 +96,8 @@ struct SharedPlans {
   mutating func pattern(ofParse parsed: Syntax.ParsedStatement, text: String, types: [SQLType], escapes: Bool)
     -> StatementPattern?
   {
+    // A batch has many parameters, and no list.
+    if case .insert = parsed.statement { return pattern(of: parsed, text: text, types: types) }
     guard let filled = FilledText(text, parameterCount: max(parsed.parameterCount, types.count), escapes: escapes),
       let longer = try? SQLParser.parseStatement(filled.text, escapes: escapes)
     else { return pattern(of: parsed, text: text, types: types) }

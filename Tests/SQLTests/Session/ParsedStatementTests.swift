@@ -132,6 +132,15 @@ import Values
     #expect(!session.run("", ["1", "a"]).contains { $0.hasPrefix("ERROR") })
   }
 
+  @Test func ofMoreTextsInTurnThanAreKeptSomeStay() throws {
+    let session = try session()
+    func round() throws -> [PreparedStatement] {
+      try (0..<100).map { try session.prepare("", "SELECT v AS v\($0) FROM t WHERE id = $1", isFromParse: true) }
+    }
+    for _ in 0..<3 { _ = try round() }
+    #expect(zip(try round(), try round()).contains { $0 === $1 })
+  }
+
   @Test func aStatementThatLastsGetsItsOwnPlan() throws {
     let session = try session()
     for id in 1...2 { _ = session.parse("s\(id)", "SELECT v FROM t WHERE id = \(id)") }
