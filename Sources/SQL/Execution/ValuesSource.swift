@@ -13,7 +13,7 @@ final class ValuesSource: EvaluatingSource {
   /// Row after row.
   private let cells: [Cell]
   private let constants: ConstantPool
-  private let count: Int
+  private let rows: [[TypedExpression]]
   private let slots: [FrameSlot]
   private var row = 0
 
@@ -44,7 +44,7 @@ final class ValuesSource: EvaluatingSource {
     }
     self.cells = cells
     self.constants = ConstantPool(constants)
-    count = rows.count
+    self.rows = rows
     self.slots = slots
     super.init(state)
   }
@@ -55,21 +55,41 @@ final class ValuesSource: EvaluatingSource {
   }
 
   override func next() throws(SQLError) -> Bool {
-    guard row < count else { return false }
+    guard row < rows.count else { return false }
     try tick()
     arena.reset()
     for index in slots.indices {
       let place = row * slots.count + index
       let parameter = cells[place].parameter
       frame[slots[index]] = parameter == 0 ? constants[place] : unsafe try context.parameter(parameter)
-      if let program = cells[place].program { frame[slots[index]] = unsafe try program.value(frame, &context) }
+      guard let program = cells[place].program else { continue }
+      do { frame[slots[index]] = unsafe try program.value(frame, &context) } catch {
+        throw placed(error, column: index)
+      }
     }
     row += 1
     return true
   }
+
+  /// With its place in the row at hand, rather than in the one that was compiled.
+  private func placed(_ error: SQLError, column: Int) -> SQLError {
+    let program = cells[row * slots.count + column].program
+    guard let position = error.position,
+      let first = (0...row).first(where: { cells[$0 * slots.count + column].program === program })
+    else { return error }
+    var told = error
+    told.position = rows[row][column].position(like: position, in: rows[first][column]) ?? position
+    return told
+  }
 }
 
 extension TypedExpression {
+  /// The position of the part that has `position` in an expression of the same shape.
+  fileprivate func position(like position: Int, in other: TypedExpression) -> Int? {
+    if other.position == position { return self.position }
+    return zip(children, other.children).lazy.compactMap { $0.position(like: position, in: $1) }.first
+  }
+
   /// Of a parameter, which may be cast: the same of a slot. Nil for anything else.
   fileprivate func reading(_ slot: FrameSlot, inPlaceOf parameter: inout Int) -> TypedExpression? {
     switch node {

@@ -4,7 +4,8 @@ internal import Transactions
 internal import Values
 
 // Plans for statements that differ in their constants alone (StatementPattern.swift): what drivers send that write values into
-// the text, and what functions put together for EXECUTE. Planning a statement that finds few rows takes several times as long as running it.
+// the text, and what functions put together for EXECUTE. Planning a statement that finds few rows takes several times as
+// long as running it.
 //
 // 1. A pattern is planned when it comes for the second time, and kept by the rules of a prepared statement, for the
 //    settings that it was made under (`Settings.meaning`). Where the usual patterns do not come again, one is learned
